@@ -5,11 +5,13 @@ import { isSendable } from "./shared/access.ts";
 export interface LoginFormProps {
   /** Whether the node has rejected a token that the user entered earlier. */
   wasRejected: boolean;
+  /** Whether that token has left unsaved work. */
+  hasDrafts: boolean;
   onSubmit: (token: string) => void;
 }
 
 /** Asks for a bearer token when the node requires authentication. */
-export function LoginForm({ wasRejected, onSubmit }: LoginFormProps): JSX.Element {
+export function LoginForm({ wasRejected, hasDrafts, onSubmit }: LoginFormProps): JSX.Element {
   const [input, setInput] = useState("");
   const token = input.trim();
   const isMalformed = token !== "" && !isSendable(token);
@@ -40,6 +42,7 @@ export function LoginForm({ wasRejected, onSubmit }: LoginFormProps): JSX.Elemen
             ? "Invalid token: it can have only Latin letters, digits and punctuation. Check the keyboard layout."
             : wasRejected && "Invalid token."}
         </p>
+        {hasDrafts && <p class="warning">Another token does not get your unsaved drafts.</p>}
         <button class="primary">Sign in</button>
       </form>
     </main>

@@ -1,15 +1,15 @@
 import { hasCode, type WireGrants } from "@dnd/api";
 import type { Client, ClusterInfo } from "@dnd/client";
 import { type JSX, render } from "preact";
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { ClusterPage } from "./cluster/cluster_page.tsx";
-import { discardAllDrafts, unsavedKeys } from "./editor/use_editor.ts";
+import { Drafts, DraftsContext } from "./editor/drafts.ts";
 import { KeysPage } from "./keys/keys_page.tsx";
 import { LoginForm } from "./login_form.tsx";
 import { connect, covers, fetchGrants, storedToken, storeToken } from "./shared/access.ts";
 import { assignColors } from "./shared/member_colors.ts";
 import { type Polled, usePolling } from "./shared/polling.ts";
-import { type ViewRoute, useRoute } from "./shared/route.ts";
+import { currentRoute, replaceRoute, type ViewRoute, useRoute } from "./shared/route.ts";
 
 /** After this long without a response, the dashboard reports its node as unreachable. */
 const TIMEOUT_MS = 4000;
@@ -21,45 +21,83 @@ interface Connection {
   cluster: ClusterInfo | undefined;
 }
 
+/** What a poll returns for a rejected token. As an error, it would end with the next outage. */
+const REJECTED = "rejected";
+
 function App(): JSX.Element {
   const [token, setToken] = useState(storedToken);
-  const client = useMemo(() => connect(), [token]);
-  const route = useRoute();
-  const connection = usePolling(() => fetchConnection(client), [client]);
-  const { grants, cluster } = connection.value ?? {};
 
-  useEffect(() => {
-    document.title = cluster === undefined ? "dnd" : `${cluster.name} · dnd`;
-  }, [cluster?.name]);
+  // The Back button can restore a page from before another token has signed in.
+  useEffect(() => addEventListener("pageshow", () => setToken(storedToken())), []);
 
   function changeToken(newToken: string | undefined): void {
     storeToken(newToken);
     setToken(newToken);
   }
 
+  // The key makes Preact drop all that the page holds for one token when another signs in.
+  return <Session key={token ?? ""} token={token} onChangeToken={changeToken} />;
+}
+
+/** The dashboard of one token. */
+function Session(props: {
+  token: string | undefined;
+  onChangeToken: (token: string | undefined) => void;
+}): JSX.Element {
+  const { token, onChangeToken } = props;
+  const client = useMemo(() => connect(), []);
+  const drafts = useMemo(() => new Drafts(), []);
+  const route = useRoute();
+  const polled = usePolling(() => fetchConnection(client), [client]);
+  const isRejected = polled.value === REJECTED;
+  const connection = { ...polled, value: polled.value === REJECTED ? undefined : polled.value };
+  const { grants, cluster } = connection.value ?? {};
+
+  useEffect(() => {
+    document.title = cluster === undefined ? "dnd" : `${cluster.name} · dnd`;
+  }, [cluster?.name]);
+
+  useEffect(() => {
+    const warn = (event: Event) => drafts.unsavedKeys.length > 0 && event.preventDefault();
+    addEventListener("beforeunload", warn);
+    return () => removeEventListener("beforeunload", warn);
+  }, []);
+
+  // The URL names the keys that this token was using. A link that has only led to the sign-in stays.
+  const forgetRoute = () => replaceRoute({ page: currentRoute().page });
+  const wasAccepted = useRef(false);
+  wasAccepted.current ||= grants !== undefined;
+  useEffect(() => void (isRejected && wasAccepted.current && forgetRoute()), [isRejected]);
+
   function signOut(): void {
-    if (unsavedKeys().length === 0 || confirm("Sign out, and discard your unsaved drafts?")) {
-      discardAllDrafts();
-      changeToken(undefined);
+    if (drafts.unsavedKeys.length === 0 || confirm("Sign out, and discard your unsaved drafts?")) {
+      forgetRoute();
+      onChangeToken(undefined);
     }
   }
 
-  if (hasCode(connection.error, "unauthorized")) {
-    return <LoginForm wasRejected={token !== undefined} onSubmit={changeToken} />;
+  if (isRejected) {
+    return (
+      <LoginForm
+        wasRejected={token !== undefined}
+        hasDrafts={drafts.unsavedKeys.length > 0}
+        onSubmit={onChangeToken}
+      />
+    );
   }
 
   const page = cluster === undefined ? "keys" : route.page;
   return (
-    <>
+    <DraftsContext.Provider value={drafts}>
       <Header page={page} connection={connection} onSignOut={token ? signOut : undefined} />
       {grants === undefined && <main class="error">{connection.error?.message}</main>}
       {grants !== undefined && page === "keys" && (
         <KeysPage client={client} grants={grants} connection={connection} route={route} />
       )}
       {cluster !== undefined && page === "cluster" && (
-        <ClusterPage client={client} cluster={cluster} connection={connection} />
+        <ClusterPage client={client} cluster={cluster} connection={connection} route={route} />
       )}
-    </>
+    </DraftsContext.Provider>
   );
 }
 
@@ -103,9 +141,16 @@ function Header(props: {
   );
 }
 
-async function fetchConnection(client: Client): Promise<Connection> {
-  const grants = await fetchGrants(AbortSignal.timeout(TIMEOUT_MS));
-  return { grants, cluster: covers(grants.read, "") ? await fetchCluster(client) : undefined };
+async function fetchConnection(client: Client): Promise<Connection | typeof REJECTED> {
+  try {
+    const grants = await fetchGrants(AbortSignal.timeout(TIMEOUT_MS));
+    return { grants, cluster: covers(grants.read, "") ? await fetchCluster(client) : undefined };
+  } catch (error) {
+    if (hasCode(error, "unauthorized")) {
+      return REJECTED;
+    }
+    throw error;
+  }
 }
 
 /** Fetches the membership, sorts it by name, and assigns a color to each new member. */

@@ -1,7 +1,7 @@
 import type { Item } from "@dnd/client";
 import type { JSX } from "preact";
 import { type Column, DegradedNote, TableHead } from "../shared/components.tsx";
-import { formatBytes, describeDuration, formatTime } from "../shared/format.ts";
+import { formatBytes, describeTtl, formatTime } from "../shared/format.ts";
 import { Panel } from "../shared/panel.tsx";
 import type { Freshness } from "../shared/polling.ts";
 import { hrefOf } from "../shared/route.ts";
@@ -72,7 +72,7 @@ function describePut({ size, modifiedAt, expiresAt }: Item): string {
     return formatBytes(size);
   }
 
-  return `TTL ${describeDuration(expiresAt - modifiedAt)}`;
+  return `TTL ${describeTtl(expiresAt - modifiedAt)}`;
 }
 
 /** Returns the key up to and including its last slash. */

@@ -1,8 +1,10 @@
 import type { Client, ClusterInfo } from "@dnd/client";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { UnsavedDrafts } from "../editor/unsaved_drafts.tsx";
 import { Panel } from "../shared/panel.tsx";
 import { type Freshness, POLL_INTERVAL_MS, usePolling } from "../shared/polling.ts";
+import type { ViewRoute } from "../shared/route.ts";
 import { ActivityView } from "./activity.tsx";
 import { ChangeFeedView } from "./change_feed.tsx";
 import { EventList } from "./event_list.tsx";
@@ -21,10 +23,12 @@ interface ClusterPageProps {
   cluster: ClusterInfo;
   /** The age of `cluster`. If that is stale, the node is not answering, and so is all else. */
   connection: Freshness;
+  route: ViewRoute;
 }
 
 /** Shows the cluster's health, partition assignment, members, traffic and events. */
-export function ClusterPage({ client, cluster, connection }: ClusterPageProps): JSX.Element {
+export function ClusterPage(props: ClusterPageProps): JSX.Element {
+  const { client, cluster, connection, route } = props;
   const { members } = cluster;
   const [highlightedId, setHighlightedId] = useState<string>();
   const intervalMs = Math.max(POLL_INTERVAL_MS, members.length * INTERVAL_PER_MEMBER_MS);
@@ -46,6 +50,7 @@ export function ClusterPage({ client, cluster, connection }: ClusterPageProps): 
 
   return (
     <main>
+      <UnsavedDrafts route={route} />
       <SummaryBanner cluster={cluster} connection={connection} ring={ring} now={now} />
       {ring.value && <IssueList members={members} ring={ring.value} sources={ringSources} />}
       {ring.value ? (

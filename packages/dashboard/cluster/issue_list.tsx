@@ -1,8 +1,10 @@
 import type { Member, Ring } from "@dnd/client";
 import type { JSX } from "preact";
+import { Advice } from "../shared/advice.tsx";
 import { formatNames } from "../shared/format.ts";
 import { Panel } from "../shared/panel.tsx";
 import type { Freshness } from "../shared/polling.ts";
+import { useShortList } from "../shared/short_list.tsx";
 import { groupIssues } from "./cluster_stats.ts";
 
 /** Lists what the members report, such as unreachable peers and blocked replacements. */
@@ -20,6 +22,7 @@ export function IssueList({
   const groups = groupIssues(ring).filter(
     ({ issue }) => issue.code !== "peer-unreachable" || !downIds.has(issue.member ?? ""),
   );
+  const [shown, toggle] = useShortList(groups);
   if (groups.length === 0) {
     return null;
   }
@@ -27,12 +30,14 @@ export function IssueList({
   return (
     <Panel class="issues" title="Issues" sources={sources}>
       <ul>
-        {groups.map(({ id, issue, reporters }) => (
+        {shown.map(({ id, issue, reporters }) => (
           <li key={id}>
-            {issue.message} <span class="muted">(reported by {formatNames(reporters)})</span>
+            <Advice text={issue.message} />{" "}
+            <span class="muted">(reported by {formatNames(reporters)})</span>
           </li>
         ))}
       </ul>
+      {toggle}
     </Panel>
   );
 }

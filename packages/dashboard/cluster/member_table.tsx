@@ -5,6 +5,7 @@ import { Cell, type Column, MemberSwatch, TableHead } from "../shared/components
 import { formatBytes, formatCount, describeDuration } from "../shared/format.ts";
 import { Panel } from "../shared/panel.tsx";
 import type { Freshness } from "../shared/polling.ts";
+import { useShortList } from "../shared/short_list.tsx";
 import { hasClockSkew, isBehind, isResponding } from "./cluster_stats.ts";
 import { cacheFacts } from "./describe_cache.ts";
 
@@ -38,14 +39,14 @@ export function MemberTableView(props: MemberTableViewProps): JSX.Element {
   const { members, ring, sources, now, highlightedId, onHighlight } = props;
   const statsById = new Map(ring?.members.map((stats) => [stats.id, stats]));
   const rank = (member: Member) => Number(isHealthy(member, statsById.get(member.id)));
-  const sortedMembers = members.toSorted((a, b) => rank(a) - rank(b));
+  const [shown, toggle] = useShortList(members.toSorted((a, b) => rank(a) - rank(b)));
 
   return (
     <Panel class="members" title="Members" sources={sources}>
       <table class="cards" onMouseLeave={() => onHighlight(undefined)}>
         <TableHead columns={Object.values(COLUMNS)} />
         <tbody>
-          {sortedMembers.map((member) => (
+          {shown.map((member) => (
             <tr
               key={member.id}
               class={member.id === highlightedId ? "selected" : ""}
@@ -59,6 +60,7 @@ export function MemberTableView(props: MemberTableViewProps): JSX.Element {
           ))}
         </tbody>
       </table>
+      {toggle}
     </Panel>
   );
 }

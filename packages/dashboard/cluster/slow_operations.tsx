@@ -1,8 +1,9 @@
 import type { SlowOperation } from "@dnd/client";
 import type { JSX } from "preact";
-import { useRef, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { Cell, type Column } from "../shared/components.tsx";
 import { formatBytes, formatDateTime, formatLatency } from "../shared/format.ts";
+import { useShortList } from "../shared/short_list.tsx";
 
 interface SortableColumn extends Column {
   read: (operation: SlowOperation) => number | string;
@@ -32,18 +33,11 @@ interface Order {
   direction: "ascending" | "descending";
 }
 
-/**
- * Lists the latest slow operations, the slowest first. The rows stand still while the pointer is on
- * them, and from the moment that the user scrolls, sorts or pauses them.
- */
+/** Lists the recent slow operations, the slowest first. Only its button pauses the list. */
 export function SlowOperations({ operations }: { operations: SlowOperation[] }): JSX.Element {
   const [order, setOrder] = useState<Order>({ column: DURATION, direction: "descending" });
-  const [isPaused, setIsPaused] = useState(false);
-  const [isHovered, setIsHovered] = useState(false);
-  const shown = useRef(operations);
-  if (!isPaused && !isHovered) {
-    shown.current = operations;
-  }
+  const [paused, setPaused] = useState<SlowOperation[]>();
+  const [shown, toggle] = useShortList(sort(paused ?? operations, order));
 
   function sortBy(column: SortableColumn): void {
     const isDescending =
@@ -51,7 +45,7 @@ export function SlowOperations({ operations }: { operations: SlowOperation[] }):
     setOrder({ column, direction: isDescending ? "descending" : "ascending" });
   }
 
-  if (shown.current.length === 0) {
+  if (shown.length === 0) {
     return (
       <>
         <h2>Slow operations</h2>
@@ -64,26 +58,12 @@ export function SlowOperations({ operations }: { operations: SlowOperation[] }):
     <>
       <div class="row heading">
         <h2>Slow operations</h2>
-        <span class="small muted align-end">
-          {isPaused || isHovered
-            ? "Paused: newer ones are not shown"
-            : `The last ${operations.length}`}
-        </span>
-        <button class="link small" onClick={() => setIsPaused(!isPaused)}>
-          {isPaused ? "Resume" : "Pause"}
+        <span class="small muted align-end">{paused && "Paused: newer ones are not shown"}</span>
+        <button class="link small" onClick={() => setPaused(paused ? undefined : operations)}>
+          {paused ? "Resume" : "Pause"}
         </button>
       </div>
-      <div
-        class="slow-operations"
-        tabIndex={0}
-        role="group"
-        aria-label="Slow operations"
-        onPointerEnter={() => setIsHovered(true)}
-        onPointerLeave={() => setIsHovered(false)}
-        onFocusIn={() => setIsPaused(true)}
-        onWheel={() => setIsPaused(true)}
-        onTouchMove={() => setIsPaused(true)}
-      >
+      <div class="slow-operations" role="group" aria-label="Slow operations">
         <table class="cards">
           <thead>
             <tr>
@@ -101,7 +81,7 @@ export function SlowOperations({ operations }: { operations: SlowOperation[] }):
             </tr>
           </thead>
           <tbody>
-            {sort(shown.current, order).map((operation, index) => (
+            {shown.map((operation, index) => (
               <tr key={index}>
                 {COLUMNS.map((column) => (
                   <Cell key={column.title} column={column}>
@@ -113,6 +93,7 @@ export function SlowOperations({ operations }: { operations: SlowOperation[] }):
           </tbody>
         </table>
       </div>
+      {toggle}
     </>
   );
 }

@@ -1,5 +1,6 @@
 import type { ClusterInfo, Member, Ring } from "@dnd/client";
 import { Fragment, type JSX } from "preact";
+import { Advice } from "../shared/advice.tsx";
 import { describeStaleness, useStaleSource } from "../shared/panel.tsx";
 import type { Freshness, Polled } from "../shared/polling.ts";
 import { describeLostConnection, summarize, type Summary } from "./summary/summary.ts";
@@ -45,10 +46,12 @@ export function SummaryBanner({ cluster, connection, ring, now }: SummaryBannerP
         {answers.map(([label, text]) => (
           <Fragment key={label}>
             <dt>{label}</dt>
-            <dd>{withCode(text)}</dd>
+            <dd>
+              <Advice text={text} />
+            </dd>
           </Fragment>
         ))}
-        {isDisconnected && <OtherDashboards members={cluster.members} />}
+        {(isDisconnected || stale) && <OtherDashboards members={cluster.members} />}
       </dl>
     </div>
   );
@@ -61,7 +64,7 @@ function describeUnknownHealth(stale: Freshness): Summary {
     facts: {
       Effect: `${describeStaleness(stale)} ${stale.error?.message ?? ""}`,
       "What to do":
-        "This page keeps retrying. If this lasts, ask another member with `dnd status`.",
+        "This page keeps retrying. If this lasts, open the dashboard of another member.",
     },
   };
 }
@@ -89,13 +92,4 @@ function OtherDashboards({ members }: { members: readonly Member[] }): JSX.Eleme
       <dd>{links}</dd>
     </>
   );
-}
-
-/** Renders the parts of a text that are enclosed in backticks as code. */
-function withCode(text: string): (JSX.Element | string)[] {
-  const toWords = (command: string) =>
-    command.split(/( )/).map((word) => (word === " " ? word : <span>{word}</span>));
-  return text
-    .split("`")
-    .map((part, index) => (index % 2 === 1 ? <code>{toWords(part)}</code> : part));
 }

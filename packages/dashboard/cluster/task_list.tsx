@@ -2,6 +2,7 @@ import type { Ring } from "@dnd/client";
 import type { JSX } from "preact";
 import { Panel } from "../shared/panel.tsx";
 import type { Freshness } from "../shared/polling.ts";
+import { useShortList } from "../shared/short_list.tsx";
 import { describeTasks } from "./describe_task.ts";
 
 /** Shows the long background work of the members. */
@@ -12,7 +13,8 @@ export function TaskListView({
   ring: Ring;
   sources: readonly Freshness[];
 }): JSX.Element | null {
-  const rows = describeTasks(ring).map(({ id, text, share }) => (
+  const [shown, toggle] = useShortList(describeTasks(ring));
+  const rows = shown.map(({ id, text, share }) => (
     <li key={id}>
       <label>
         {share === undefined ? <progress /> : <progress key="known" value={share} />}
@@ -27,6 +29,7 @@ export function TaskListView({
   return (
     <Panel class="tasks" title="Tasks" sources={sources}>
       <ul>{rows}</ul>
+      {toggle}
     </Panel>
   );
 }

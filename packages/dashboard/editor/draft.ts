@@ -26,7 +26,7 @@ export type Expiry = "keep" | "never" | number;
 
 export interface Draft {
   key: string;
-  /** The media type of the text. If it is empty, the text is JSON if it parses. */
+  /** The media type of the text. If it is empty, the text is JSON if it looks like that. */
   contentType: string;
   body: EditableText;
   /** Replaces the value, instead of the text. */
@@ -79,10 +79,14 @@ export function expiryOf(draft: Draft): Expiry | undefined {
   return /\d$/.test(ttl) ? undefined : parseDuration(ttl);
 }
 
-/** Returns the media type with which the text is stored. */
-export function typeOfText(draft: Draft): string {
-  const inferred = () => (findJsonError(textOf(draft) ?? "") ? TEXT_TYPE : JSON_TYPE);
-  return draft.contentType.trim() || inferred();
+/** Returns the media type that a save stores. */
+export function typeOf(draft: Draft): string {
+  return draft.file?.contentType ?? (draft.contentType.trim() || inferType(textOf(draft) ?? ""));
+}
+
+/** JSON with a typo is still JSON. As text, it would be stored without a word. */
+function inferType(text: string): string {
+  return /^\s*[{["]/.test(text) || findJsonError(text) === undefined ? JSON_TYPE : TEXT_TYPE;
 }
 
 /** Returns the file or the text. Returns undefined for a read-only value without a file. */
@@ -92,7 +96,7 @@ export function contentOf(draft: Draft): Content | undefined {
     return file;
   }
 
-  const contentType = typeOfText(draft);
+  const contentType = typeOf(draft);
   const layout = { ...body.layout, isCompact: body.layout.isCompact && isJsonType(contentType) };
   return { value: fromEditableText(body.text, layout), contentType };
 }
@@ -108,7 +112,7 @@ export function findProblem(draft: Draft, original: Draft): string | undefined {
     return undefined;
   }
 
-  const contentType = typeOfText(draft);
+  const contentType = typeOf(draft);
   if (!isWellFormed(text)) {
     return "The text has half of a Unicode character, which UTF-8 cannot store. Remove it.";
   }
@@ -117,7 +121,10 @@ export function findProblem(draft: Draft, original: Draft): string | undefined {
   }
 
   const jsonError = isJsonType(contentType) ? findJsonError(text) : undefined;
-  return jsonError && `Invalid JSON: ${jsonError}`;
+  const remedy = draft.contentType.trim()
+    ? ""
+    : ". To store it as text, enter the type text/plain.";
+  return jsonError && `Invalid JSON: ${jsonError}${remedy}`;
 }
 
 function textOf({ body }: Draft): string | undefined {

@@ -7,7 +7,7 @@ import type { Draft } from "./draft.ts";
 import type { Dispatch } from "./use_editor.ts";
 
 const MIN_ROWS = 6;
-const MAX_ROWS = 24;
+const MAX_ROWS = 16;
 
 /** The most that any node can be set to accept. A far larger file would exhaust the memory. */
 const MAX_FILE_BYTES = 16 * 2 ** 20;
@@ -86,9 +86,17 @@ export function FileField({ label, dispatch }: { label: string; dispatch: Dispat
         {label}
         <input type="file" onChange={(event) => void choose(event.currentTarget).catch(setError)} />
       </label>
-      {error && <span class="error">Cannot use the file: {error.message}</span>}
+      {error && (
+        <span class="error" role="alert" ref={reveal}>
+          Cannot use the file: {error.message}
+        </span>
+      )}
     </>
   );
+}
+
+function reveal(element: HTMLElement | null): void {
+  element?.scrollIntoView({ block: "center" });
 }
 
 /** @param props.placeholder says what a save does if the field is empty */

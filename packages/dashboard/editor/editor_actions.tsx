@@ -1,7 +1,8 @@
 // The buttons of the editor, its questions, and its account of the last write.
 import type { ComponentChildren, JSX } from "preact";
-import { describeDuration } from "../shared/format.ts";
-import { findProblem, type RawItem } from "./draft.ts";
+import { useEffect, useRef } from "preact/hooks";
+import { describeTtl, formatBytes } from "../shared/format.ts";
+import { findProblem, type RawItem, typeOf } from "./draft.ts";
 import { toEditableText } from "./editable_text.ts";
 import {
   type Action,
@@ -32,15 +33,15 @@ export interface EditorActionsProps {
 }
 
 /**
- * The buttons stay in place, and all messages appear below them. Otherwise the second click of a
- * double click could answer the question that the first has raised.
+ * The buttons and their messages stick to the bottom of the screen, however long the value is.
+ * Otherwise a save that has failed would look like one that has succeeded.
  */
 export function EditorActions(props: EditorActionsProps): JSX.Element {
   const { state, dispatch, refusal, children } = props;
   const { session } = state;
 
   return (
-    <>
+    <Feedback state={state}>
       <div class="row actions">
         <button
           class="primary"
@@ -68,7 +69,29 @@ export function EditorActions(props: EditorActionsProps): JSX.Element {
         )}
       </div>
       {state.phase === "asking" && <Question state={state} dispatch={dispatch} />}
-    </>
+    </Feedback>
+  );
+}
+
+/** Scrolls to each question and to the end of each write, in case the user has scrolled away. */
+export function Feedback(props: { state: OpenState; children: ComponentChildren }): JSX.Element {
+  const { state, children } = props;
+  const element = useRef<HTMLDivElement>(null);
+  const concern = state.phase === "asking" ? state.concern : undefined;
+  const result = state.phase === "editing" ? state.result : undefined;
+
+  useEffect(() => {
+    const { top = 0, bottom = 0 } = element.current?.getBoundingClientRect() ?? {};
+    const isInView = top >= 0 && Math.floor(bottom) <= innerHeight;
+    if ((concern !== undefined || result !== undefined) && !isInView) {
+      element.current?.scrollIntoView({ block: "nearest" });
+    }
+  }, [concern, result]);
+
+  return (
+    <div class="feedback" ref={element}>
+      {children}
+    </div>
   );
 }
 
@@ -109,8 +132,13 @@ export function ResultNote({ result, session }: { result: Result; session: Sessi
 
 function DraftNote({ session }: { session: Session }): JSX.Element | null {
   const conflict = findConflict(session);
+  if (!hasChanges(session)) {
+    return null;
+  }
   if (conflict === undefined) {
-    return hasChanges(session) ? <p class="muted">This draft has unsaved changes.</p> : null;
+    const type = typeOf(session.draft);
+    const note = type === session.base?.contentType ? "" : ` Its type is ${type}.`;
+    return <p class="muted">This draft has unsaved changes.{note}</p>;
   }
 
   const fact = conflict === "gone" ? describeGone(session.base) : MODIFIED;
@@ -128,6 +156,9 @@ function Question(props: {
   const { state, dispatch } = props;
   const { session, action, concern } = state;
   const { message, label } = wordQuestion(state);
+  // The second click of a double click would answer the question that the first has raised, unread.
+  const answer = (type: "confirm" | "cancel", { detail: clickCount }: MouseEvent) =>
+    clickCount <= 1 && dispatch({ type });
 
   return (
     <div class="confirmation" role="alert">
@@ -136,12 +167,11 @@ function Question(props: {
         <button
           class="primary"
           disabled={action === "save" && !canSave(session)}
-          // The second click of a double click would answer the next question, unread.
-          onClick={({ detail: clickCount }) => clickCount <= 1 && dispatch({ type: "confirm" })}
+          onClick={(event) => answer("confirm", event)}
         >
           {label}
         </button>
-        <button onClick={() => dispatch({ type: "cancel" })}>Cancel</button>
+        <button onClick={(event) => answer("cancel", event)}>Cancel</button>
       </div>
       {concern.startsWith("modified") && session.latest && <OtherVersion item={session.latest} />}
     </div>
@@ -151,20 +181,24 @@ function Question(props: {
 function wordQuestion(state: OpenState & { phase: "asking" }): { message: string; label: string } {
   const { session, action, concern } = state;
   const { base, draft } = session;
+  const effect = action === "save" ? " Overwriting stores the value and the type shown here." : "";
 
   switch (concern) {
     case "irreversible":
       return { message: `Permanently delete ${draft.key}?`, label: "Delete key" };
     case "modified":
-      return { message: MODIFIED, label: action === "save" ? "Overwrite" : "Delete anyway" };
+      return {
+        message: MODIFIED + effect,
+        label: action === "save" ? "Overwrite" : "Delete anyway",
+      };
     case "modified-again":
       return {
-        message: "Another client has modified this key again.",
+        message: `Another client has modified this key again.${effect}`,
         label: action === "save" ? "Overwrite any version" : "Delete any version",
       };
     case "gone": {
       const ttl = planExpiry(session);
-      const expiry = typeof ttl === "number" ? `a TTL of ${describeDuration(ttl)}` : "no TTL";
+      const expiry = typeof ttl === "number" ? `a TTL of ${describeTtl(ttl)}` : "no TTL";
       const message = `${describeGone(base)} Create it again, with ${expiry}?`;
       return { message, label: "Create again" };
     }
@@ -179,16 +213,15 @@ function wordQuestion(state: OpenState & { phase: "asking" }): { message: string
   }
 }
 
-function OtherVersion({ item }: { item: RawItem }): JSX.Element | null {
+function OtherVersion({ item }: { item: RawItem }): JSX.Element {
   const body = toEditableText(item.value, item.contentType);
-  if (body.kind === "read-only") {
-    return null;
-  }
 
   return (
     <details class="small">
-      <summary>The stored value</summary>
-      <pre>{body.text}</pre>
+      <summary>
+        The stored value: {item.contentType}, {formatBytes(item.size)}
+      </summary>
+      {body.kind === "text" ? <pre>{body.text}</pre> : <p>It cannot be shown as text.</p>}
     </details>
   );
 }

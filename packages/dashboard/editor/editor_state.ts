@@ -10,6 +10,9 @@
 // Three rules keep an edit from being lost. Only the user discards a draft that has changes. A
 // write is made from the draft as it is at that moment, never from an earlier one. And a write is
 // conditional on the version that the draft was made from, or on one that a question has shown.
+//
+// Two more keep the screen true. A save stores the value and the type of the draft, whatever the
+// key has become. And a draft without changes shows the latest version, whichever event led there.
 import type { Preconditions, WriteOutcome } from "@dnd/api";
 import {
   blankDraft,
@@ -90,6 +93,10 @@ export function transition(state: EditorState, event: EditorEvent): EditorState 
     return event.type === "observed" ? open(state.key, event.item) : state;
   }
 
+  return follow(apply(state, event));
+}
+
+function apply(state: OpenState, event: EditorEvent): OpenState {
   const { session } = state;
   switch (event.type) {
     case "edit":
@@ -108,7 +115,7 @@ export function transition(state: EditorState, event: EditorEvent): EditorState 
         ? start(session, state.action, state.terms)
         : state;
     case "cancel":
-      return state.phase === "asking" ? follow({ phase: "editing", session }) : state;
+      return state.phase === "asking" ? { phase: "editing", session } : state;
     case "discard":
       return state.phase === "writing" ? state : { phase: "editing", session: reset(session) };
     default:
@@ -161,22 +168,25 @@ function observe(state: OpenState, item: RawItem | undefined): OpenState {
     return { phase: "editing", session, result: { action, outcome } };
   }
 
-  // The same version replaces `base` too, whose times after a write are only estimates.
-  const isBase = item?.version === base?.version;
-  const next = {
-    ...state,
-    session: { ...state.session, latest: item, base: isBase ? item : base },
-  };
-  return next.phase === "editing" ? follow(next) : next;
+  const session = { ...state.session, latest: item };
+  if (item?.version !== base?.version) {
+    return { ...state, session };
+  }
+
+  // After a write, `base` is only an estimate: the node sets the times, and tidies the type.
+  return { ...state, session: hasChanges(session) ? { ...session, base: item } : reset(session) };
 }
 
-/** Shows the latest version, unless the user has changes. */
-function follow(state: OpenState & { phase: "editing" }): OpenState {
-  const { session, result } = state;
-  if (hasChanges(session) || findConflict(session) === undefined) {
+/** Shows the latest version, unless the user has changes, or a delete or a write is under way. */
+function follow(state: OpenState): OpenState {
+  const { session } = state;
+  if (state.phase === "asking" && state.action === "save" && !hasChanges(session)) {
+    return follow({ phase: "editing", session });
+  }
+  if (state.phase !== "editing" || hasChanges(session) || findConflict(session) === undefined) {
     return state;
   }
-  return { phase: "editing", session: reset(session), result: keepFailure(result) };
+  return { phase: "editing", session: reset(session), result: keepFailure(state.result) };
 }
 
 /** A success no longer describes a value that has changed since. A failure remains true. */
@@ -219,17 +229,17 @@ function start(session: Session, action: Action, terms: Terms): OpenState {
   return { phase: "writing", session, attempt: { action, write, draft } };
 }
 
-function planSave(session: Session, { mayDegrade }: Terms) {
-  const { base, latest, draft, original } = session;
+function planSave(session: Session, { precondition, mayDegrade }: Terms) {
+  const { base, draft, original } = session;
   const isValueKept = base !== undefined && hasSameContent(draft, original);
-  const content = (isValueKept ? (latest ?? base) : contentOf(draft)) ?? base;
+  const content = (isValueKept ? base : contentOf(draft)) ?? base;
   const expiry = planExpiry(session);
   if (content === undefined || expiry === undefined) {
     throw new Error("The draft cannot be saved");
   }
 
-  // A touch needs the key, and a majority.
-  const op = isValueKept && latest !== undefined && !mayDegrade ? "touch" : "put";
+  // A touch needs a majority, and keeps the stored value, which only in `base` is the draft's.
+  const op = isValueKept && precondition.ifMatch === base.version && !mayDegrade ? "touch" : "put";
   return { op, content, expiry } as const;
 }
 

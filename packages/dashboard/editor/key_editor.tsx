@@ -1,11 +1,11 @@
-import type { Client } from "@dnd/client";
+import type { Client, KeyDiagnostics } from "@dnd/client";
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { DegradedNote } from "../shared/components.tsx";
 import { Panel } from "../shared/panel.tsx";
 import type { RawItem } from "./draft.ts";
 import { FileField, ValueField } from "./draft_fields.tsx";
-import { EditorActions, ResultNote } from "./editor_actions.tsx";
+import { EditorActions, Feedback, ResultNote } from "./editor_actions.tsx";
 import { hasChanges, type OpenState } from "./editor_state.ts";
 import { KeyMetadata } from "./key_metadata.tsx";
 import { type Dispatch, type Observation, useEditor, useObservation } from "./use_editor.ts";
@@ -32,12 +32,12 @@ export function KeyEditor({ client, keyName, canWrite }: KeyEditorProps): JSX.El
         {keyName}
       </p>
       {observation.value && isDegraded(observation.value) && <DegradedNote subject="value" />}
-      {state.phase !== "loading" && <Value state={state} dispatch={dispatch} canWrite={canWrite} />}
-      {state.phase !== "loading" && (state.session.base || hasChanges(state.session)) && (
-        <KeyMetadata
-          session={state.session}
+      {state.phase !== "loading" && (
+        <Body
+          state={state}
+          dispatch={dispatch}
+          canWrite={canWrite}
           diagnostics={observation.value?.diagnostics}
-          dispatch={canWrite ? dispatch : undefined}
         />
       )}
     </Panel>
@@ -50,17 +50,24 @@ function isDegraded({ item, diagnostics: { versions } }: Observation): boolean {
   return item === undefined ? answerCount <= versions.length / 2 : item.degraded === true;
 }
 
-function Value(props: { state: OpenState; dispatch: Dispatch; canWrite: boolean }): JSX.Element {
-  const { state, dispatch, canWrite } = props;
+function Body(props: {
+  state: OpenState;
+  dispatch: Dispatch;
+  canWrite: boolean;
+  diagnostics: KeyDiagnostics | undefined;
+}): JSX.Element {
+  const { state, dispatch, canWrite, diagnostics } = props;
   const { base, latest, draft } = state.session;
 
   if (base === undefined && !hasChanges(state.session)) {
     const result = state.phase === "editing" ? state.result : undefined;
     return (
-      <div role="status">
-        {result?.action === "delete" && <ResultNote result={result} session={state.session} />}
-        <p class="muted">This key does not exist.</p>
-      </div>
+      <Feedback state={state}>
+        <div role="status">
+          {result && <ResultNote result={result} session={state.session} />}
+          <p class="muted">This key does not exist.</p>
+        </div>
+      </Feedback>
     );
   }
 
@@ -74,6 +81,11 @@ function Value(props: { state: OpenState; dispatch: Dispatch; canWrite: boolean 
         {base !== undefined && <DownloadLink item={base} />}
         {canWrite && <FileField label="Replace with file" dispatch={dispatch} />}
       </p>
+      <KeyMetadata
+        session={state.session}
+        diagnostics={diagnostics}
+        dispatch={canWrite ? dispatch : undefined}
+      />
       {(canWrite || hasChanges(state.session)) && (
         <EditorActions
           state={state}

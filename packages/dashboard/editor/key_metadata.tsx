@@ -3,8 +3,9 @@ import type { JSX } from "preact";
 import { MemberSwatch } from "../shared/components.tsx";
 import { formatAge, formatBytes, formatDateTime } from "../shared/format.ts";
 import { displayIndexOf } from "../shared/member_colors.ts";
+import { typeOf } from "./draft.ts";
 import { TtlField } from "./draft_fields.tsx";
-import type { Session } from "./editor_state.ts";
+import { findConflict, hasChanges, type Session } from "./editor_state.ts";
 import type { Dispatch } from "./use_editor.ts";
 
 export interface KeyMetadataProps {
@@ -15,15 +16,21 @@ export interface KeyMetadataProps {
   dispatch: Dispatch | undefined;
 }
 
-/** Shows the type, the timestamps and the replicas of a key's latest version. */
+/** Shows the type of the value on the screen, and the times and replicas of the latest version. */
 export function KeyMetadata({ session, diagnostics, dispatch }: KeyMetadataProps): JSX.Element {
   const { latest, draft } = session;
+  const isAsStored = !hasChanges(session) && findConflict(session) === undefined;
   const replicas = diagnostics?.versions.toSorted(
     (a, b) => displayIndexOf(a.node) - displayIndexOf(b.node),
   );
 
   return (
     <dl>
+      <dt>Type</dt>
+      <dd>
+        {typeOf(draft)}
+        {isAsStored && latest && `, ${formatBytes(latest.size)}`}
+      </dd>
       {dispatch !== undefined && (
         <>
           <dt>New TTL</dt>
@@ -36,10 +43,6 @@ export function KeyMetadata({ session, diagnostics, dispatch }: KeyMetadataProps
         <>
           <dt>Expires</dt>
           <dd>{latest.expiresAt === undefined ? "never" : formatDateTime(latest.expiresAt)}</dd>
-          <dt>Type</dt>
-          <dd>
-            {latest.contentType}, {formatBytes(latest.size)}
-          </dd>
           <dt>Modified</dt>
           <dd>
             {formatDateTime(latest.modifiedAt)}, {formatAge(latest.modifiedAt)}

@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { covers } from "../shared/access.ts";
 import { NEW_KEY } from "../shared/route.ts";
-import { typeOfText } from "./draft.ts";
+import { typeOf } from "./draft.ts";
 import { FileField, TtlField, ValueField } from "./draft_fields.tsx";
 import { EditorActions } from "./editor_actions.tsx";
 import { open } from "./editor_state.ts";
@@ -55,7 +55,7 @@ export function NewKeyForm({ client, prefix, writable }: NewKeyFormProps): JSX.E
           <input
             aria-label="Type"
             list="common-types"
-            placeholder={typeOfText(draft)}
+            placeholder={typeOf(draft)}
             spellcheck={false}
             disabled={draft.file !== undefined}
             value={draft.file?.contentType ?? draft.contentType}

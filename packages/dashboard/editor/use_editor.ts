@@ -1,11 +1,11 @@
-// Runs the state machine of editor_state.ts. The states live outside the components, so that a
-// draft and a write in flight outlast any navigation within the page, and a new sign-in.
+// Runs the state machine of editor_state.ts: it sends its writes, and tells it about the key.
 import type { Client, KeyDiagnostics } from "@dnd/client";
-import { useEffect, useReducer } from "preact/hooks";
+import { useLayoutEffect } from "preact/hooks";
 import { type Polled, usePolling } from "../shared/polling.ts";
 import { currentRoute, NEW_KEY, replaceRoute } from "../shared/route.ts";
 import type { RawItem } from "./draft.ts";
-import { type EditorEvent, type EditorState, hasChanges, transition } from "./editor_state.ts";
+import { type Drafts, useDrafts } from "./drafts.ts";
+import { type EditorEvent, type EditorState, transition } from "./editor_state.ts";
 import { readItem, sendWrite } from "./write.ts";
 
 export type Dispatch = (event: EditorEvent) => void;
@@ -16,35 +16,33 @@ export interface Observation {
   diagnostics: KeyDiagnostics;
 }
 
-/** By the key in the route: the open editor, and the closed ones that have unsaved work. */
-const states = new Map<string, EditorState>();
-const listeners = new Set<() => void>();
-
-addEventListener("beforeunload", (event) => {
-  if (unsavedKeys().length > 0) {
-    event.preventDefault();
-  }
-});
-
 /** Returns the state of a key's editor, which is `initial` unless the key has unsaved work. */
 export function useEditor(
   client: Client,
   key: string,
   initial: EditorState,
 ): [EditorState, Dispatch] {
-  useStates();
-  useEffect(() => () => forgetIfSaved(key), [key]);
+  const drafts = useDrafts();
+  useLayoutEffect(() => {
+    drafts.open(key);
+    return () => drafts.close(key);
+  }, [drafts, key]);
 
   const dispatch: Dispatch = (event) => {
-    const previous = states.get(key) ?? initial;
+    const previous = drafts.get(key) ?? initial;
     const next = transition(previous, event);
-    setState(key, next);
+    const createdKey = key === NEW_KEY && next.phase === "editing" && next.session.base?.key;
+    if (createdKey) {
+      handOver(drafts, createdKey, next);
+    } else {
+      drafts.set(key, next);
+    }
 
     if (next.phase === "writing" && next.attempt !== attemptOf(previous)) {
       void sendWrite(client, next.attempt.write).then(dispatch);
     }
   };
-  return [states.get(key) ?? initial, dispatch];
+  return [drafts.get(key) ?? initial, dispatch];
 }
 
 /** Polls the replicas of a key, and tells its editor about the value whenever they have changed. */
@@ -53,8 +51,10 @@ export function useObservation(
   key: string,
   dispatch: Dispatch,
 ): Polled<Observation> {
+  const drafts = useDrafts();
+
   async function observe(signal: AbortSignal, previous?: Observation): Promise<Observation> {
-    const state = states.get(key);
+    const state = drafts.get(key);
     const writeCount =
       state === undefined || state.phase === "loading" ? 0 : state.session.writeCount;
 
@@ -71,56 +71,18 @@ export function useObservation(
   return usePolling(observe, [client, key]);
 }
 
-/** Returns the keys with a changed draft or a write in flight. `NEW_KEY` may be one of them. */
-export function unsavedKeys(): string[] {
-  return [...states].filter(([, state]) => isUnsaved(state)).map(([key]) => key);
-}
-
-/** Like {@linkcode unsavedKeys}, and renders the component again when they may have changed. */
-export function useUnsavedKeys(): string[] {
-  useStates();
-  return unsavedKeys();
-}
-
-export function discardAllDrafts(): void {
-  states.clear();
-}
-
-function useStates(): void {
-  const [, render] = useReducer<number, void>((count) => count + 1, 0);
-  useEffect(() => {
-    listeners.add(render);
-    return () => void listeners.delete(render);
-  }, []);
-}
-
-function setState(key: string, state: EditorState): void {
-  const createdKey = key === NEW_KEY && state.phase === "editing" && state.session.base?.key;
-  if (createdKey) {
-    // The form has created its key, whose own editor continues from here. A draft from before the
-    // key was deleted stays, because only the user discards one.
-    states.delete(NEW_KEY);
-    if (!unsavedKeys().includes(createdKey)) {
-      states.set(createdKey, state);
-    }
-    if (currentRoute().key === NEW_KEY) {
-      replaceRoute({ ...currentRoute(), key: createdKey });
-    }
-  } else {
-    states.set(key, state);
+/** Passes the state of the form that has created a key to the editor of that key. */
+function handOver(drafts: Drafts, key: string, state: EditorState): void {
+  if (drafts.isOpen(NEW_KEY)) {
+    drafts.open(key);
+    replaceRoute({ ...currentRoute(), key });
   }
-  listeners.forEach((listener) => listener());
-}
 
-function forgetIfSaved(key: string): void {
-  const state = states.get(key);
-  if (state !== undefined && !isUnsaved(state)) {
-    states.delete(key);
+  // A draft from before the key was deleted stays, because only the user discards one.
+  if (!drafts.unsavedKeys.includes(key)) {
+    drafts.set(key, state);
   }
-}
-
-function isUnsaved(state: EditorState): boolean {
-  return state.phase === "writing" || (state.phase !== "loading" && hasChanges(state.session));
+  drafts.delete(NEW_KEY);
 }
 
 function attemptOf(state: EditorState) {

@@ -3,7 +3,7 @@ import type { Client } from "@dnd/client";
 import type { JSX } from "preact";
 import { KeyEditor } from "../editor/key_editor.tsx";
 import { NewKeyForm } from "../editor/new_key_form.tsx";
-import { useUnsavedKeys } from "../editor/use_editor.ts";
+import { UnsavedDrafts } from "../editor/unsaved_drafts.tsx";
 import { covers } from "../shared/access.ts";
 import { DegradedNote } from "../shared/components.tsx";
 import { Panel } from "../shared/panel.tsx";
@@ -27,6 +27,7 @@ export function KeysPage({ client, grants, connection, ...props }: KeysPageProps
   const route = { ...props.route, page: "keys" } as const;
   const { prefix, key } = route;
   const isListable = covers(grants.read, prefix);
+  const isReadable = covers(grants.read, key ?? "");
   const listing = useLiveListing(client, route, isListable);
   const newKeyPrefix = covers(grants.write, prefix)
     ? prefix
@@ -69,8 +70,13 @@ export function KeysPage({ client, grants, connection, ...props }: KeysPageProps
       {key === NEW_KEY && grants.write.length > 0 && (
         <NewKeyForm client={client} prefix={newKeyPrefix ?? ""} writable={grants.write} />
       )}
-      {key !== undefined && key !== NEW_KEY && (
+      {key !== undefined && key !== NEW_KEY && isReadable && (
         <KeyEditor key={key} keyName={key} client={client} canWrite={covers(grants.write, key)} />
+      )}
+      {key !== undefined && key !== NEW_KEY && !isReadable && (
+        <section class="editor">
+          <p class="error">This token cannot read the key.</p>
+        </section>
       )}
     </main>
   );
@@ -136,25 +142,6 @@ function Breadcrumbs({ route: { prefix, reverse } }: { route: ViewRoute }): JSX.
         </a>
       ))}
     </nav>
-  );
-}
-
-/** Links to the drafts that are not on the screen, so that the user does not forget them. */
-function UnsavedDrafts({ route }: { route: ViewRoute }): JSX.Element | null {
-  const keys = useUnsavedKeys().filter((key) => key !== route.key);
-  if (keys.length === 0) {
-    return null;
-  }
-
-  return (
-    <p class="small row drafts">
-      <span class="warning">Unsaved drafts:</span>
-      {keys.map((key) => (
-        <a key={key} href={hrefOf({ ...route, key })}>
-          {key === NEW_KEY ? "a new key" : key}
-        </a>
-      ))}
-    </p>
   );
 }
 

@@ -6,7 +6,7 @@ import { type Client, createClient, type Fetch } from "@dnd/client";
 const TOKEN_STORAGE_KEY = "dnd-token";
 
 /** A relative URL keeps the dashboard working when the API is mounted under a path prefix. */
-const API_URL = new URL(".", document.baseURI).href;
+export const API_URL: string = new URL(".", document.baseURI).href;
 
 /** Whether a header can carry a token. With any other, the browser would send no request at all. */
 export function isSendable(token: string): boolean {

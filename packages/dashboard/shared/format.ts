@@ -3,6 +3,7 @@ import ms from "ms";
 
 const MAX_LISTED_NAMES = 4;
 const JUST_NOW_MS = 5000;
+const TTL_UNITS_MS = [86_400_000, 3_600_000, 60_000, 1000];
 
 /** Rounds a number and adds thousands separators: `20,464`. */
 export function formatCount(value: number): string {
@@ -54,6 +55,23 @@ export function formatBytes(size: number): string {
 /** Rounds a duration to its largest unit, and to at least a second: `12 seconds`, `3 days`. */
 export function describeDuration(durationMs: number): string {
   return ms(Math.max(1000, durationMs), { long: true });
+}
+
+/** Formats a TTL to the second, because it is what a key gets: `1 hour 30 minutes`. */
+export function describeTtl(ttlMs: number): string {
+  if (ttlMs < 1000) {
+    return ms(ttlMs, { long: true });
+  }
+
+  const parts: string[] = [];
+  let restMs = Math.round(ttlMs / 1000) * 1000;
+  for (const unitMs of TTL_UNITS_MS) {
+    if (restMs >= unitMs) {
+      parts.push(describeDuration(restMs - (restMs % unitMs)));
+      restMs %= unitMs;
+    }
+  }
+  return parts.join(" ");
 }
 
 /** Formats the time since a timestamp: `just now`, `5 minutes ago`. */

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { describeDuration, formatBytes } from "./format.ts";
+import { describeDuration, describeTtl, formatBytes } from "./format.ts";
 
 describe("formatBytes()", () => {
   it("uses decimal units and three digits", () => {
@@ -14,5 +14,13 @@ describe("describeDuration()", () => {
     const durations = [-5, 12_000, 300_000, 3_599_999 + 1, 30 * 86_400_000].map(describeDuration);
 
     expect(durations).to.deep.equal(["1 second", "12 seconds", "5 minutes", "1 hour", "30 days"]);
+  });
+});
+
+describe("describeTtl()", () => {
+  it("rounds only to a second", () => {
+    const ttls = [5, 3_599_998, 5_400_000, 36 * 3_600_000 + 1000].map(describeTtl);
+
+    expect(ttls).to.deep.equal(["5 ms", "1 hour", "1 hour 30 minutes", "1 day 12 hours 1 second"]);
   });
 });

@@ -13,6 +13,8 @@ export interface Tab {
   valueField: () => Locator;
   /** Waits until the editor's text area has a content. */
   showsValue: (text: string) => Promise<void>;
+  /** Waits until all of an element is in view and uncovered, without scrolling to it. */
+  showsOnScreen: (element: Locator) => Promise<void>;
 }
 
 /** Gives each test of a suite a new tab in Chromium, and fails it if a script has failed. */
@@ -50,7 +52,18 @@ export function useTab(suite: Mocha.Suite): Tab {
     valueField,
     showsValue: (text) =>
       eventually(async () => void expect(await valueField().inputValue()).to.equal(text)),
+    showsOnScreen: (element) =>
+      eventually(async () => {
+        expect(await element.evaluate(isOnScreen), String(element)).to.equal(true);
+      }),
   };
+}
+
+function isOnScreen(element: Element): boolean {
+  const { left, width, top, bottom } = element.getBoundingClientRect();
+  return [top + 2, bottom - 2].every((y) =>
+    element.contains(document.elementFromPoint(left + width / 2, y)),
+  );
 }
 
 /** Collects script errors, violations of the Content Security Policy, and external requests. */

@@ -8,6 +8,7 @@ import { findProgram, skip } from "../support/prerequisites.ts";
 import { useTab } from "./_test_tab.ts";
 
 const TESTDATA = new URL("../http/testdata/", import.meta.resolve("@dnd/server"));
+const TOKENS = "read reader-token\nadmin admin-token\nwrite app-token app/\nread app-token docs/\n";
 
 describe("Access to the dashboard", function () {
   const tab = useTab(this);
@@ -18,10 +19,7 @@ describe("Access to the dashboard", function () {
     let node: DndNode;
 
     before(async () => {
-      await writeFile(
-        tokenFile,
-        "read reader-token\nadmin admin-token\nwrite app-token app/\nread app-token docs/\n",
-      );
+      await writeFile(tokenFile, TOKENS);
       node = await createNode({ ephemeral: true, http: { webPort: 0 }, tokenFile });
       await node.put("readme", "Hello");
       await node.put("app/1", 1);
@@ -77,8 +75,64 @@ describe("Access to the dashboard", function () {
 
       await button("Sign out").click();
       await signIn("reader-token");
+      await link("Cluster").waitFor();
+      expect(tab.page.url()).not.to.include("app");
       await link("Cluster").click();
       await heading(/standalone.*healthy/).waitFor();
+    });
+
+    describe("after a token with a draft has lost its access", () => {
+      const pageContent = () =>
+        tab.page.evaluate(() => {
+          const fields = [...document.querySelectorAll<HTMLInputElement>("input, textarea")];
+          return [
+            location.href,
+            document.body.innerText,
+            ...fields.map(({ value }) => value),
+          ].join();
+        });
+
+      async function setTokens(extra: string): Promise<void> {
+        await writeFile(tokenFile, TOKENS + extra);
+        await node.reload();
+      }
+
+      beforeEach(async () => {
+        await setTokens("write old-token\n");
+        await signIn("old-token");
+        await valueField().fill("Hello draft");
+      });
+
+      it("shows nothing of it to the next token", async () => {
+        await setTokens("");
+        await signIn("app-token");
+        await link("app/").waitFor();
+        expect(await pageContent()).not.to.match(/Hello|readme/);
+
+        await tab.page.evaluate(() => (location.hash = "#keys?key=readme"));
+        await text("cannot read the key").waitFor();
+        expect(await pageContent()).not.to.match(/Hello/);
+      });
+
+      it("does not show it again while the node is unreachable", async () => {
+        await setTokens("");
+        await tab.page.getByLabel("token").waitFor();
+
+        await tab.page.route(/grants/, (route) => route.abort());
+        await tab.page.waitForEvent("requestfailed", (request) => request.url().includes("grants"));
+        await tab.page.waitForRequest(/grants/);
+
+        expect(await pageContent()).not.to.match(/Hello|readme/);
+      });
+
+      it("hides a key that the token may no longer read, and keeps the draft for it", async () => {
+        await setTokens("write old-token app/\n");
+        await text("cannot read the key").waitFor();
+        expect(await pageContent()).not.to.match(/Hello/);
+
+        await setTokens("write old-token\n");
+        await showsValue("Hello draft");
+      });
     });
 
     it("shows a value to a reader, without any means to change it", async () => {

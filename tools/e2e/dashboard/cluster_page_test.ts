@@ -69,6 +69,7 @@ describe("The cluster page of three nodes", function () {
 
   it("lists the busy keys and the slow operations of other members", async () => {
     await second.client.put("large", "x".repeat(1_000_000), { w: "all" });
+    await tab.button("Time").click();
 
     const writes = tab.page.locator(".busy-keys table", { hasText: "Writes" });
     await writes.getByRole("row", { name: "large ~1" }).waitFor();
@@ -78,6 +79,7 @@ describe("The cluster page of three nodes", function () {
   it("fits a screen of 360 pixels, with every column in view", async () => {
     const folder = `${"long".repeat(40)}/`;
     await second.client.put(`${folder}key`, "x".repeat(100_000), { ifNoneMatch: "*" });
+    await tab.button("Time").click();
     await tab.page.setViewportSize({ width: 360, height: 740 });
     const pageWidth = () => tab.page.evaluate(() => document.documentElement.scrollWidth);
     const cellsOutOfView = () =>

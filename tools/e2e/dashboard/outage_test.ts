@@ -45,15 +45,16 @@ describe("The dashboard of a node whose two peers are dead", function () {
   it("says that a save was not stored, and stores it as degraded if asked", async () => {
     await tab.page.goto(`${survivor.url}/#keys?key=plain`);
     await showsValue("old");
-    await valueField().fill("new");
+    const newText = "new\n".repeat(30);
+    await valueField().fill(newText);
 
     await button("Save").click();
-    await text("Not saved").waitFor();
+    await tab.showsOnScreen(text("Not saved"));
     expect(await survivor.client.get("plain", { r: "one" })).to.equal("old");
     await button("Save anyway").click();
 
     await text("Saved, but degraded").waitFor();
-    expect(await survivor.client.get("plain", { r: "one" })).to.equal("new");
+    expect(await survivor.client.get("plain", { r: "one" })).to.equal(newText);
   });
 
   it("does not create a key that the node has, even if the write may degrade", async () => {

@@ -38,6 +38,47 @@ describe("The age of the dashboard's figures", function () {
     }, isHidden);
   }
 
+  async function reportSlowOperations(durationsMs: readonly number[]): Promise<void> {
+    await tab.page.route(/\/top/, async (route) => {
+      const slowOperations = durationsMs.map((durationMs, index) => ({
+        ...{ time: new Date().toJSON(), node: "a", api: "http", command: "put", client: "c" },
+        ...{ key: `key${index}`, sizeBytes: 1, queuedMs: 0, durationMs },
+      }));
+      const response = await route.fetch();
+      await route.fulfill({ response, json: { ...(await node.top()), slowOperations } });
+    });
+  }
+
+  it("has no list that takes the page's scroll, or that the scroll pauses", async () => {
+    const durationsMs = Array.from({ length: 100 }, () => 200);
+    await reportSlowOperations(durationsMs);
+    const events = Array(50).fill({
+      time: new Date().toJSON(),
+      level: "info",
+      message: "An event",
+    });
+    await tab.page.route(/\/history/, async (route) =>
+      route.fulfill({ response: await route.fetch(), json: { ...(await node.history()), events } }),
+    );
+    await tab.page.reload();
+    await text("An event").waitFor();
+
+    await text("key0").hover();
+    await tab.page.mouse.wheel(0, 50);
+    const scrollingLists = await tab.page.locator("main *").evaluateAll((elements) =>
+      elements
+        .filter((each) => each.scrollHeight > each.clientHeight)
+        .filter((each) => getComputedStyle(each).overflowY === "auto")
+        .map((each) => each.className || each.tagName),
+    );
+    expect(scrollingLists).to.deep.equal([]);
+
+    durationsMs.push(900);
+    await text("key100").waitFor();
+    await button("Show all 101").click();
+    await text("key99").waitFor();
+  });
+
   it("marks what comes from the ring while only that fails, and gives no verdict", async () => {
     await tab.page.route(/\/ring/, (route) => route.fulfill({ status: 500, body: "" }));
 
@@ -83,21 +124,14 @@ describe("The age of the dashboard's figures", function () {
     await showsAsStale([]);
   });
 
-  it("shows the slowest operation first, sorts by any column, and then stands still", async () => {
+  it("shows the slowest operation first, sorts by any column, and can be paused", async () => {
     const durationsMs = [20, 900, 50];
-    await tab.page.route(/\/top/, async (route) => {
-      const slowOperations = durationsMs.map((durationMs, index) => ({
-        ...{ time: new Date().toJSON(), node: "a", api: "http", command: "put", client: "c" },
-        ...{ key: `key${index}`, sizeBytes: 1, queuedMs: 0, durationMs },
-      }));
-      const response = await route.fetch();
-      await route.fulfill({ response, json: { ...(await node.top()), slowOperations } });
-    });
+    await reportSlowOperations(durationsMs);
     const keys = () => tab.page.locator(".slow-operations td.key").allTextContents();
     await eventually(async () => expect(await keys()).to.deep.equal(["key1", "key2", "key0"]));
 
     await button("Key").click();
-    await tab.page.mouse.move(0, 0);
+    await button("Pause").click();
     durationsMs.push(1);
     await tab.page.waitForResponse(/\/top/);
     await tab.page.waitForResponse(/\/ring/);

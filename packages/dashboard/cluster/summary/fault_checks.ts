@@ -2,6 +2,7 @@
 // it has found, or undefined.
 import { formatNames } from "../../shared/format.ts";
 import { isResponding, reportersOf } from "../cluster_stats.ts";
+import { doctorCommand } from "./commands.ts";
 import type { ClusterState, Condition } from "./condition.ts";
 import { describeNextStep, describeRemedy, describeSince, describeStates } from "./outage.ts";
 
@@ -83,7 +84,7 @@ export function checkDownMembers({ cluster, ring, now }: ClusterState): Conditio
     headline: describeStates(down),
     down: describeSince(outage),
     next: describeNextStep(outage),
-    remedy: describeRemedy(outage),
+    remedy: describeRemedy(outage, cluster),
   };
 }
 
@@ -110,7 +111,7 @@ export function checkJoin({ cluster, ring }: ClusterState): Condition | undefine
   return {
     severity: "error",
     headline: `${cluster.name} has not reached any other member`,
-    remedy: "Check its seeds with `dnd doctor`.",
+    remedy: `Check each of its seeds with \`${doctorCommand(cluster)}\`.`,
   };
 }
 
@@ -160,7 +161,7 @@ export function checkOverload({ ring }: ClusterState): Condition | undefined {
   };
 }
 
-export function checkFailingLinks({ ring }: ClusterState): Condition | undefined {
+export function checkFailingLinks({ cluster, ring }: ClusterState): Condition | undefined {
   const links = ring.members.flatMap(({ id, issues }) =>
     issues.filter(({ code }) => code === "link-failing").map(({ member }) => [id, member]),
   );
@@ -180,11 +181,12 @@ export function checkFailingLinks({ ring }: ClusterState): Condition | undefined
         ? undefined
         : "Requests that need such a link can fail, and reads at r=one can be stale.",
     remedy:
-      "Stop no member. Remove the cause that the issues below name, and check with `dnd doctor`.",
+      "Stop no member. Remove the cause that the issues below name, and check from another " +
+      `member's machine with \`${doctorCommand(cluster, common[0]?.id)}\`.`,
   };
 }
 
-export function checkUnreachablePeers({ ring }: ClusterState): Condition | undefined {
+export function checkUnreachablePeers({ cluster, ring }: ClusterState): Condition | undefined {
   const issues = ring.members.flatMap((member) => member.issues);
   const reportedIds = new Set(
     issues.filter(({ code }) => code === "peer-unreachable").map(({ member }) => member),
@@ -202,7 +204,9 @@ export function checkUnreachablePeers({ ring }: ClusterState): Condition | undef
       unreachable.length > 0
         ? `RPCs to ${formatNames(unreachable)} are failing`
         : `${formatNames(silent)} did not respond in time`,
-    remedy: "If this lasts, check the TCP connections between the nodes with `dnd doctor`.",
+    remedy:
+      "If this lasts, check the TCP connection from another member's machine with " +
+      `\`${doctorCommand(cluster, (unreachable[0] ?? silent[0])?.id)}\`.`,
   };
 }
 

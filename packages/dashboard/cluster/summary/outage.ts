@@ -1,8 +1,9 @@
 // Answers an operator's questions about members that are down: since when, which requests work,
 // what the cluster will do by itself, and what is left for the operator.
-import type { Member, Ring } from "@dnd/api";
+import type { ClusterInfo, Member, Ring } from "@dnd/api";
 import { formatCount, formatDateTime, describeDuration, formatNames } from "../../shared/format.ts";
 import { isResponding, reportersOf } from "../cluster_stats.ts";
+import { forgetArgument, type Named } from "./commands.ts";
 import type { ClusterState } from "./condition.ts";
 
 /** Fewer replicas have no majority once one of them fails. */
@@ -12,6 +13,8 @@ const MAX_DESCRIBED_MEMBERS = 3;
 
 /** How long degraded answers are reported, so that an outage that has just ended is noticed. */
 const RECENT_MS = 600_000;
+
+const DISK_RUNBOOK = "/docs/operations.md#when-a-disk-dies";
 
 export interface Outage {
   /** The members that are not alive. There is at least one. */
@@ -130,7 +133,7 @@ export function describeNextStep({ down, ring, now }: Outage): string {
 }
 
 /** Says what the operator should do. It names `dnd forget` only for members lost for good. */
-export function describeRemedy({ down, ring }: Outage): string {
+export function describeRemedy({ down, ring }: Outage, cluster: ClusterInfo): string {
   const failed = down.filter(({ state }) => state !== "suspect");
   const [first] = failed;
   if (first === undefined) {
@@ -139,33 +142,50 @@ export function describeRemedy({ down, ring }: Outage): string {
 
   const restart = `Restart ${formatNames(failed)}.`;
   if (ring.health === "unavailable") {
-    return describeLastResort(failed, ring);
+    return describeLastResort(failed, cluster);
   }
   if (ring.partitionsWithoutQuorum > 0) {
-    return `${restart} The latest writes may be on no other member. If a node is lost for good, see /docs/operations.md#when-a-disk-dies.`;
+    return `${restart} The latest writes may be on no other member. If a node is lost for good, see ${DISK_RUNBOOK}.`;
   }
 
-  const ifLost = `If ${failed.length === 1 ? "it" : first.name} is lost for good`;
-  const forget = `\`dnd forget ${first.name}\``;
+  const afterSuccession = describeSuccession(first, cluster);
+  if (afterSuccession !== undefined) {
+    return afterSuccession;
+  }
+
+  // A node with the same name removes the old member by itself, so nothing is left to forget.
+  const replace =
+    `${restart} If ${failed.length === 1 ? "it" : first.name} is lost for good, start an empty ` +
+    `node with the same name, which takes its place: see ${DISK_RUNBOOK}.`;
+  const forget = `\`dnd forget ${forgetArgument(cluster, first)}\``;
   const remainingCount = ring.members.length - failed.length;
   if (remainingCount < MIN_FAULT_TOLERANT_REPLICAS) {
     return (
-      `${restart} ${ifLost}, add a node first, then run ${forget}. ` +
+      `${replace}\nOr add a node with another name, and then run ${forget}. ` +
       "Forgetting it alone leaves the failure tolerance at 0."
     );
   }
 
-  const refill = first.group === null ? "" : `, and add a node to the group "${first.group}"`;
-  return `${restart} ${ifLost}, run ${forget}${refill}.`;
+  const group = `, and add a node to the group "${first.group}"`;
+  return `${replace}\nOr run ${forget}${first.group === null ? "" : group}.`;
+}
+
+/** The remedy for a former member whose name a running node has taken, if that is so. */
+export function describeSuccession(former: Named, cluster: ClusterInfo): string | undefined {
+  const hasSuccessor = cluster.members.some(
+    ({ id, name, state }) => name === former.name && id !== former.id && state === "alive",
+  );
+  return hasSuccessor
+    ? `A new node has the name ${former.name}. If this lasts, and the old one is lost for good, ` +
+        `run \`dnd forget ${former.id}\`.`
+    : undefined;
 }
 
 /** The remedy if some partitions have no in-sync replica. They wait for the failed members. */
-function describeLastResort(failed: readonly Member[], ring: Ring): string {
-  const hasNamesake = ({ id, name }: Member) =>
-    ring.members.some((other) => other.name === name && other.id !== id);
+function describeLastResort(failed: readonly Member[], cluster: ClusterInfo): string {
   const commands = failed
     .slice(0, MAX_DESCRIBED_MEMBERS)
-    .map((member) => `\`dnd forget --force ${hasNamesake(member) ? member.id : member.name}\``);
+    .map((member) => `\`dnd forget --force ${forgetArgument(cluster, member)}\``);
   const rest = failed.length > commands.length ? ", and likewise for the others" : "";
 
   return (

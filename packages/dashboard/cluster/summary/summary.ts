@@ -3,9 +3,9 @@
 // wins, so they are ordered by importance.
 import type { ClusterInfo, Ring } from "@dnd/api";
 import { formatDateTime } from "../../shared/format.ts";
+import { doctorCommand, joinCommand } from "./commands.ts";
 import type { ClusterState, Condition, Severity } from "./condition.ts";
 import * as faults from "./fault_checks.ts";
-import { joinCommand } from "./join_command.ts";
 import { describeDegradedAnswers, describeRequests } from "./outage.ts";
 import * as upkeep from "./upkeep_checks.ts";
 
@@ -65,7 +65,7 @@ export function summarize(state: ClusterState): Summary {
       ...degradedFact(ring),
       "Failure tolerance": describeTolerance(ring),
       Next: condition?.next,
-      "What to do": condition?.remedy ?? "If this lasts, run `dnd doctor`.",
+      "What to do": condition?.remedy ?? `If this lasts, run \`${doctorCommand(state.cluster)}\`.`,
     },
   };
 }
@@ -123,14 +123,14 @@ function describeWaitingNode(state: ClusterState): Summary {
       Requests: "This node refuses all data requests.",
       "What to do":
         mismatch?.remedy ??
-        "Start the members, or check the seeds with `dnd doctor`. If the cluster is new, run `dnd init`.",
+        `Start the members, or check each seed with \`${doctorCommand(state.cluster)}\`. ` +
+          "If the cluster is new, run `dnd init`.",
     },
   };
 }
 
 function describeHealthyCluster({ cluster, ring }: ClusterState): Summary {
-  const [member] = cluster.members;
-  if (member === undefined || cluster.members.length > 1) {
+  if (cluster.members.length !== 1) {
     return {
       severity: "ok",
       title: "The cluster is healthy.",
@@ -143,7 +143,7 @@ function describeHealthyCluster({ cluster, ring }: ClusterState): Summary {
     title: "This standalone node is healthy.",
     facts: {
       "Failure tolerance": "0 members. It takes three nodes to tolerate a failure.",
-      "What to do": `To add a node, run \`${joinCommand(member)}\``,
+      "What to do": `To add a node, run \`${joinCommand(cluster)}\``,
     },
   };
 }

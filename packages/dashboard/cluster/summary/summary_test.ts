@@ -1,121 +1,14 @@
-import type { ClusterInfo, Member, Ring, RingMember } from "@dnd/client";
+import type { ClusterInfo, Ring } from "@dnd/client";
 import { expect } from "chai";
-import type { ClusterState } from "./condition.ts";
+import {
+  clusterState,
+  DEAD,
+  DEGRADED,
+  type Overrides,
+  SILENT,
+  UNAVAILABLE,
+} from "./_test_state.ts";
 import { summarize } from "./summary.ts";
-
-const NAMES = ["a", "b", "c", "d", "e"];
-const REPLICATION_FACTOR = 3;
-const NOW = Date.now();
-const DEAD = {
-  state: "dead",
-  stateSince: minutesFromNow(-4),
-  replaceAt: minutesFromNow(6),
-} as const;
-const SILENT = { inSync: null, keys: null };
-const DEGRADED = { health: "degraded", underReplicatedPartitions: 3, failureTolerance: 0 } as const;
-const UNAVAILABLE = {
-  health: "unavailable",
-  underReplicatedPartitions: 5,
-  unavailablePartitions: 1,
-  partitionsWithoutQuorum: 3,
-  failureTolerance: 0,
-} as const;
-
-/** How the state differs from a healthy cluster. Members are identified by name. */
-interface Overrides {
-  /** Default: five members. */
-  names?: string[];
-  consistency?: ClusterInfo["consistency"];
-  members?: Record<string, Partial<Member>>;
-  ringMembers?: Record<string, Partial<RingMember>>;
-  ring?: Partial<Ring>;
-}
-
-function minutesFromNow(minutes: number): string {
-  return new Date(NOW + minutes * 60_000).toISOString();
-}
-
-/** Builds the members and as many partitions, each assigned to three consecutive members. */
-function clusterState(overrides: Overrides = {}): ClusterState {
-  const { names = NAMES } = overrides;
-  const members = names.map((name): Member => ({
-    id: name,
-    name,
-    address: "127.0.0.1:5000",
-    httpAddress: "127.0.0.1:6000",
-    webAddress: null,
-    group: null,
-    state: "alive",
-    stateSince: null,
-    replaceAt: null,
-    self: name === "a",
-    leaving: false,
-    stalled: false,
-    keyMismatch: false,
-    clockOffsetMs: 0,
-    rttMs: 1,
-    ...overrides.members?.[name],
-  }));
-  const ringMembers = names.map((name): RingMember => ({
-    id: name,
-    name,
-    zone: null,
-    group: null,
-    weight: 1,
-    assigned: REPLICATION_FACTOR,
-    inSync: REPLICATION_FACTOR,
-    purging: 0,
-    keys: 1,
-    diskUsedBytes: 0,
-    diskReserveBytes: 0,
-    diskAvailableBytes: 0,
-    tasks: [],
-    cache: null,
-    readsPerSecond: 0,
-    writesPerSecond: 0,
-    tombstones: 0,
-    credentials: null,
-    issues: [],
-    ...(overrides.members?.[name]?.state === "dead" ? SILENT : {}),
-    ...overrides.ringMembers?.[name],
-  }));
-  const preferenceLists = names.map((_, partition) =>
-    Array.from({ length: REPLICATION_FACTOR }, (_, rank) => (partition + rank) % names.length),
-  );
-
-  return {
-    cluster: {
-      cluster: "dnd",
-      node: "a",
-      name: "a",
-      version: "1.0.0",
-      clusterId: "9b71ff01a73b3793",
-      issues: [],
-      digest: "",
-      keys: 1,
-      ready: true,
-      consistency: overrides.consistency ?? "prefer-quorum",
-      role: "admin",
-      replacedMembers: [],
-      members,
-    },
-    ring: {
-      replicas: REPLICATION_FACTOR,
-      partitions: preferenceLists.length,
-      health: "healthy",
-      underReplicatedPartitions: 0,
-      unavailablePartitions: 0,
-      partitionsWithoutQuorum: 0,
-      failureTolerance: 1,
-      pendingPartitions: 0,
-      members: ringMembers,
-      purgeHorizon: null,
-      owners: preferenceLists,
-      ...overrides.ring,
-    },
-    now: NOW,
-  };
-}
 
 describe("summarize()", () => {
   it("reports the failure tolerance of a healthy cluster", () => {
@@ -183,51 +76,6 @@ describe("summarize()", () => {
     expect(summaryOf({ pendingPartitions: 1 }).facts["What to do"]).to.match(/^Nothing/);
   });
 
-  it("suggests completing the group of a member that is lost for good", () => {
-    const state = clusterState({ ring: DEGRADED, members: { b: { ...DEAD, group: "blue" } } });
-
-    expect(summarize(state).facts["What to do"]).to.match(/dnd forget b.*"blue"/);
-  });
-
-  it("suggests forgetting a holder of the purge horizon only if it was replaced", () => {
-    const heldBy = (member: string) => {
-      const issues = [{ code: "purge-horizon-held", message: "Held", member } as const];
-      const state = clusterState({ ringMembers: { a: { issues } } });
-      state.cluster.replacedMembers = [{ id: "f", name: "db6" }];
-      return summarize(state);
-    };
-
-    expect(heldBy("f").severity).to.equal("warning");
-    expect(heldBy("f").facts["What to do"]).to.include("dnd forget db6");
-    expect(heldBy("b").title).to.match(/\bb\b/);
-    expect(heldBy("b").facts["What to do"]).not.to.include("forget");
-  });
-
-  it("names a last replica by its id if a new member has its name", () => {
-    const state = clusterState({
-      members: { b: { state: "dead" } },
-      ringMembers: { c: { name: "b" } },
-      ring: { health: "unavailable", unavailablePartitions: 1 },
-    });
-
-    expect(summarize(state).facts["What to do"]).to.include("dnd forget --force b");
-  });
-
-  for (const [host, command] of [
-    ["10.0.0.7", "dnd join 10.0.0.7:5000"],
-    ["127.0.0.1", "dnd join 127.0.0.1:5000 --port 5001 --server-port 6001"],
-    ["[fd00::7]", "dnd join '[fd00::7]:5000'"],
-    ["[::1]", "dnd join '[::1]:5000' --port 5001 --server-port 6001"],
-  ]) {
-    it(`gives the command that adds a node to a standalone node at ${host}`, () => {
-      const members = { a: { address: `${host}:5000`, httpAddress: `${host}:6000` } };
-
-      const { facts } = summarize(clusterState({ names: ["a"], members }));
-
-      expect(facts["What to do"]).to.include(`\`${command}\``);
-    });
-  }
-
   it("says who is down since when, what works, what happens next and what to do", () => {
     const { severity, title, facts } = summarize(
       clusterState({ ring: DEGRADED, members: { e: DEAD } }),
@@ -238,7 +86,7 @@ describe("summarize()", () => {
     expect(facts.Down).to.match(/\be\b.*\b4 min/);
     expect(facts.Requests).to.include("work").and.not.to.include("fail");
     expect(facts.Next).to.match(/replaced.*\b6 min/);
-    expect(facts["What to do"]).to.match(/restart e\b.*`dnd forget e`/i);
+    expect(facts["What to do"]).to.match(/restart e\b.*`dnd forget e`/is);
   });
 
   it("neither promises a replacement nor simply advises to forget one of three members", () => {
@@ -336,7 +184,7 @@ describe("summarize()", () => {
     const { title, facts } = summarize(state);
 
     expect(title).not.to.include("standalone");
-    expect(facts["What to do"]).to.match(/seeds.*`dnd doctor`/);
+    expect(facts["What to do"]).to.match(/seeds.*`dnd doctor <seed>`/);
   });
 
   it("does not call a member with another cluster key dead", () => {

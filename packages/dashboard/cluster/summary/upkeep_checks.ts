@@ -9,7 +9,9 @@ import {
   isCatchingUp,
   reportersOf,
 } from "../cluster_stats.ts";
+import { forgetArgument, joinCommand } from "./commands.ts";
 import type { ClusterState, Condition } from "./condition.ts";
+import { describeSuccession } from "./outage.ts";
 
 /** Advice on the layout of the cluster, which delays no transfer. */
 const LAYOUT_ISSUES: readonly IssueCode[] = ["shared-host", "uneven-groups"];
@@ -44,7 +46,7 @@ export function checkReloads({ ring }: ClusterState): Condition | undefined {
   };
 }
 
-export function checkMemberCount({ ring }: ClusterState): Condition | undefined {
+export function checkMemberCount({ cluster, ring }: ClusterState): Condition | undefined {
   if (reportersOf(ring, "too-few-members").length === 0) {
     return undefined;
   }
@@ -53,7 +55,7 @@ export function checkMemberCount({ ring }: ClusterState): Condition | undefined 
     severity: "warning",
     headline: `it has too few members for ${ring.replicas} replicas`,
     effect: `Each key has only ${ring.members.length} replicas.`,
-    remedy: "Add a node with `dnd join`.",
+    remedy: `Add a node with \`${joinCommand(cluster)}\`.`,
   };
 }
 
@@ -77,7 +79,9 @@ export function checkPurgeHorizon({ cluster, ring }: ClusterState): Condition | 
     remedy:
       replaced === undefined
         ? "Remove the cause that the issues below name."
-        : `Restart ${replaced.name}. If it is lost for good, run \`dnd forget ${replaced.name}\`.`,
+        : (describeSuccession(replaced, cluster) ??
+          `Restart ${replaced.name}. If it is lost for good, ` +
+            `run \`dnd forget ${forgetArgument(cluster, replaced)}\`.`),
   };
 }
 
