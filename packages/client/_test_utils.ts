@@ -9,7 +9,7 @@ import {
   createClient,
   createClientOver,
 } from "./create_client.ts";
-import { createFetchClient, type FetchResponse } from "./http/http_client.ts";
+import { createFetchClient, type FetchResponse } from "./http/runtime/http_client.ts";
 
 /**
  * An HTTP server that responds as a test tells it to. It stores nothing: by default, every read

@@ -13,15 +13,15 @@ import {
   type KeyValue,
   type OptionTypes,
 } from "@dnd/api";
-import { createAdminApi, waitUntilReady } from "./http/admin.ts";
-import { createFetchClient, type Fetch, type HttpClient } from "./http/http_client.ts";
+import { createAdminApi, waitUntilReady } from "./http/admin/admin.ts";
+import { createFetchClient, type Fetch, type HttpClient } from "./http/runtime/http_client.ts";
 import { createKeyValueApi } from "./http/key_value.ts";
 import {
   createNodeHttpClient,
   hasNodeModules,
   isNodeJs,
   type TlsOptions,
-} from "./http/node_http_client.ts";
+} from "./http/runtime/node_http_client.ts";
 import { spreadOrder } from "./http/failover/node_selector.ts";
 import { withQuery } from "./http/paths.ts";
 import { streamBytes } from "./http/stream.ts";

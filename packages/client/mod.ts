@@ -98,5 +98,5 @@ export {
   downloadSnapshot,
   postTransaction,
 } from "./create_client.ts";
-export type { Fetch, FetchResponse } from "./http/http_client.ts";
-export type { TlsOptions } from "./http/node_http_client.ts";
+export type { Fetch, FetchResponse } from "./http/runtime/http_client.ts";
+export type { TlsOptions } from "./http/runtime/node_http_client.ts";

@@ -11,7 +11,7 @@ import { allowsMinority, isLevelOne, nodeTimeout } from "./consistency.ts";
 import { decodeResults, type WireWriteResult } from "./decode.ts";
 import type { Call, CallDescription } from "./failover/call.ts";
 import type { Answer } from "./failover/decide.ts";
-import type { Send } from "./failover/delivery.ts";
+import type { Send } from "./delivery/send.ts";
 import type { Endpoint } from "./failover/endpoint.ts";
 import type { Routing } from "./failover/node_selector.ts";
 import type { KeyCall } from "./key_call.ts";

@@ -15,8 +15,8 @@ import {
   type Updater,
 } from "@dnd/api";
 import { acquireLock, runTransact, runUpdate } from "@dnd/locking";
-import { AutoBatcher } from "./auto_batcher.ts";
-import { sendBatch } from "./batch.ts";
+import { AutoBatcher } from "./batching/auto_batcher.ts";
+import { sendBatch } from "./batching/batch.ts";
 import { decodeBatchResult, decodeExpiry, decodeWriteResult } from "./decode.ts";
 import { encodeOperation } from "./encode.ts";
 import {
@@ -31,7 +31,7 @@ import { listAllPages, listPage } from "./list.ts";
 import { deletePrefix } from "./prefix_delete.ts";
 import { sendTransaction } from "./transaction.ts";
 import type { Transport } from "./transport.ts";
-import { watchChanges } from "./watch.ts";
+import { watchChanges } from "./watch/watch.ts";
 
 type KeyValueApi = Omit<KeyValue, "ready" | "close" | typeof Symbol.asyncDispose>;
 

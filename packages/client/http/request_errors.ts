@@ -2,7 +2,7 @@
 // is reported as `not-applied` only if every send of it was. Whenever there is doubt, the outcome
 // is therefore `unknown`.
 import { DndError, type DndErrorCode, isError, type WireResult, type WriteOutcome } from "@dnd/api";
-import { type HttpResponse, isFromNode } from "./http_client.ts";
+import { type HttpResponse, isFromNode } from "./runtime/http_client.ts";
 
 /** Node.js and Bun use these codes only before a connection is established. */
 const CONNECT_ERROR_CODES = new Set([

@@ -1,5 +1,5 @@
 import { DndError } from "@dnd/api";
-import type { Send } from "./failover/delivery.ts";
+import type { Send } from "./delivery/send.ts";
 import type { ApiRequest } from "./request.ts";
 import { sendError, errorOfCall } from "./request_errors.ts";
 import type { Transport } from "./transport.ts";

@@ -18,12 +18,12 @@ import { decodeBatchResult, decodeRawResult, decodeResults } from "./decode.ts";
 import { encodeStep } from "./encode.ts";
 import { Call, type CallDescription } from "./failover/call.ts";
 import type { Answer } from "./failover/decide.ts";
-import type { Send } from "./failover/delivery.ts";
+import type { Send } from "./delivery/send.ts";
 import type { Endpoint } from "./failover/endpoint.ts";
 import { queryOf, standInFor } from "./key_request.ts";
 import { withQuery } from "./paths.ts";
 import type { ApiResponse } from "./request.ts";
-import { sendInWindow } from "./request_window.ts";
+import { sendInWindow } from "./batching/request_window.ts";
 import { TimeLimit } from "./time_limit.ts";
 import type { Transport } from "./transport.ts";
 

@@ -3,7 +3,7 @@ import type { TransactionOperation } from "@dnd/api";
 import { expect } from "chai";
 import { createScriptedClient, rejectionOf, respond } from "../_test_utils.ts";
 import type { Client } from "../create_client.ts";
-import type { FetchResponse } from "./http_client.ts";
+import type { FetchResponse } from "./runtime/http_client.ts";
 
 type Reply = () => FetchResponse | Promise<FetchResponse>;
 

@@ -1,5 +1,5 @@
 // Any node can coordinate any request, so a request that one node fails is sent to the next.
-// failover/delivery.ts decides when and where. This file makes each send, and holds what all the
+// delivery/delivery.ts decides when and where. This file makes each send, and holds what all the
 // requests of a client share: the nodes, the cluster's time and the hedge delays.
 import {
   CONTENDED_HEADER,
@@ -12,11 +12,13 @@ import { sleep } from "@dnd/async";
 import { ClusterClock } from "./cluster_clock.ts";
 import { isDegraded } from "./decode.ts";
 import { Call } from "./failover/call.ts";
-import { type Send, Delivery, type DeliveryPlan } from "./failover/delivery.ts";
+import { Delivery } from "./delivery/delivery.ts";
+import type { DeliveryPlan } from "./delivery/plan.ts";
+import type { Send } from "./delivery/send.ts";
 import type { Endpoint } from "./failover/endpoint.ts";
-import { HedgeDelay } from "./failover/hedge_delay.ts";
+import { HedgeDelay } from "./delivery/hedge_delay.ts";
 import { NodeSelector } from "./failover/node_selector.ts";
-import { type Get, type HttpClient, type HttpResponse, isFromNode } from "./http_client.ts";
+import { type Get, type HttpClient, type HttpResponse, isFromNode } from "./runtime/http_client.ts";
 import type { ApiRequest, ApiResponse, RequestMessage } from "./request.ts";
 import { GET_TIME_ACTION, responseError } from "./request_errors.ts";
 import { TimeLimit } from "./time_limit.ts";

@@ -12,7 +12,7 @@ import { type Clock, install } from "@sinonjs/fake-timers";
 import { createScriptedClient } from "../../_test_utils.ts";
 import type { Client, ClientOptions } from "../../create_client.ts";
 import { versionAt } from "../decode.ts";
-import type { FetchResponse } from "../http_client.ts";
+import type { FetchResponse } from "../runtime/http_client.ts";
 
 /** The cluster's time when the virtual clock, and so the client's wall clock, shows 0. */
 export const EPOCH_MS = 1_800_000_000_000;

@@ -1,7 +1,7 @@
 // A node that has failed is *ejected*, as in the outlier detection of a load balancer: calls avoid
 // it, and checks in the background decide when they may return.
 import { performance, setTimeout, withTimeout } from "@dnd/async";
-import { type Get, isFromNode } from "../http_client.ts";
+import { type Get, isFromNode } from "../runtime/http_client.ts";
 import type { Endpoint } from "./endpoint.ts";
 
 const READINESS_PATH = "/health/ready";

@@ -18,7 +18,7 @@
 // the balancer may well send to the same node again.
 import type { DndError } from "@dnd/api";
 import { performance } from "@dnd/async";
-import type { Get } from "../http_client.ts";
+import type { Get } from "../runtime/http_client.ts";
 import { Ejections, IDLE_MS } from "./ejections.ts";
 import { Endpoint } from "./endpoint.ts";
 import { Outages, partitionOf } from "./outages.ts";

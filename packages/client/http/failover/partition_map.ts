@@ -6,7 +6,7 @@
 import { hashKey, PARTITION_COUNT, type WirePartitions } from "@dnd/api";
 import { performance, withTimeout } from "@dnd/async";
 import { decodeObject } from "../decode.ts";
-import type { Get } from "../http_client.ts";
+import type { Get } from "../runtime/http_client.ts";
 
 const POLL_INTERVAL_MS = 10_000;
 const POLL_TIMEOUT_MS = 3_000;

@@ -12,7 +12,7 @@ import { type Clock, install } from "@sinonjs/fake-timers";
 import { expect } from "chai";
 import { createScriptedClient, respond } from "../../_test_utils.ts";
 import type { Client, ClientOptions } from "../../create_client.ts";
-import type { FetchResponse } from "../http_client.ts";
+import type { FetchResponse } from "../runtime/http_client.ts";
 
 const FAULT_STARTS_AT = 5_000;
 const FAULT_ENDS_AT = FAULT_STARTS_AT + DEFAULT_TIMEOUT_MS + 1_000;

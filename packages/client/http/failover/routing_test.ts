@@ -11,7 +11,7 @@ import { type Clock, install } from "@sinonjs/fake-timers";
 import { expect } from "chai";
 import { createScriptedClient, rejectionOf, respond } from "../../_test_utils.ts";
 import { type Client, type ClientOptions, createClient } from "../../create_client.ts";
-import type { FetchResponse } from "../http_client.ts";
+import type { FetchResponse } from "../runtime/http_client.ts";
 
 const HOSTS = ["a1", "b1", "a2", "b2", "a3", "b3"];
 const PARTITIONS = Array.from({ length: PARTITION_COUNT }, (_, partition) => partition);

@@ -2,11 +2,11 @@
 // is hedged as the stream's stand-in, and the stream ends as soon as the client leaves that node.
 import { DndError, splitLines, WATCH_HEARTBEAT_INTERVAL_MS } from "@dnd/api";
 import { clearTimeout, setImmediate, setTimeout } from "@dnd/async";
-import type { Endpoint, Transfer } from "./failover/endpoint.ts";
-import type { ApiRequest, RequestMessage } from "./request.ts";
+import type { Endpoint, Transfer } from "../failover/endpoint.ts";
+import type { ApiRequest, RequestMessage } from "../request.ts";
 import { parseEventStream, type ServerSentEvent } from "./sse.ts";
-import { type OpenStream, openStream, readStream, toText } from "./stream.ts";
-import type { Transport } from "./transport.ts";
+import { type OpenStream, openStream, readStream, toText } from "../stream.ts";
+import type { Transport } from "../transport.ts";
 
 /** Without pulses, a connection is presumed dead once it has missed two heartbeats. */
 export const IDLE_TIMEOUT_MS: number = 2 * WATCH_HEARTBEAT_INTERVAL_MS + 5_000;

@@ -1,8 +1,8 @@
 import { expect } from "chai";
 import type { ServerResponse } from "node:http";
-import { fetchIgnoringSignal, ScriptedNode } from "../_test_utils.ts";
-import { createFetchClient } from "./http_client.ts";
-import { Transport } from "./transport.ts";
+import { fetchIgnoringSignal, ScriptedNode } from "../../_test_utils.ts";
+import { createFetchClient } from "../runtime/http_client.ts";
+import { Transport } from "../transport.ts";
 import { watchChanges } from "./watch.ts";
 
 /** Sets the reconnection delay to one millisecond. */

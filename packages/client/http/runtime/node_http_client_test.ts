@@ -3,9 +3,9 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { brotliCompressSync, deflateSync, gzipSync } from "node:zlib";
 import { sleep } from "@dnd/async";
 import { expect } from "chai";
-import { rejectionOf, useScriptedNode } from "../_test_utils.ts";
+import { rejectionOf, useScriptedNode } from "../../_test_utils.ts";
 import { createNodeHttpClient } from "./node_http_client.ts";
-import { Transport } from "./transport.ts";
+import { Transport } from "../transport.ts";
 
 describe("The HTTP client on Node.js", () => {
   const fixture = useScriptedNode();

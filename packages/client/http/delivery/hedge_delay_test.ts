@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { useVirtualTime } from "./_test_utils.ts";
+import { useVirtualTime } from "../failover/_test_utils.ts";
 import { HedgeDelay, MIN_DELAY_MS } from "./hedge_delay.ts";
 
 describe("HedgeDelay", () => {

@@ -14,11 +14,11 @@ import {
   withImportProgress,
 } from "@dnd/api";
 import { Backoff } from "@dnd/async";
-import { decodeObject } from "./decode.ts";
-import { withQuery } from "./paths.ts";
-import { bulkOptions } from "./request.ts";
-import { streamText } from "./stream.ts";
-import type { Transport } from "./transport.ts";
+import { decodeObject } from "../decode.ts";
+import { withQuery } from "../paths.ts";
+import { bulkOptions } from "../request.ts";
+import { streamText } from "../stream.ts";
+import type { Transport } from "../transport.ts";
 
 // An import is sent in chunks, because not every `fetch` can stream a request body and a single
 // large request would outlast its timeout.

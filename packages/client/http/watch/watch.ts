@@ -9,12 +9,12 @@ import {
   type WireItem,
 } from "@dnd/api";
 import { performance } from "@dnd/async";
-import { decodeItem, foreignResponseError } from "./decode.ts";
-import { listPage } from "./list.ts";
-import { withQuery } from "./paths.ts";
-import type { ApiRequest } from "./request.ts";
+import { decodeItem, foreignResponseError } from "../decode.ts";
+import { listPage } from "../list.ts";
+import { withQuery } from "../paths.ts";
+import type { ApiRequest } from "../request.ts";
 import type { ServerSentEvent } from "./sse.ts";
-import type { Transport } from "./transport.ts";
+import type { Transport } from "../transport.ts";
 import { IDLE_TIMEOUT_MS, WatchStream } from "./watch_stream.ts";
 
 /** Applies until the node sets another delay with the `retry` field. */

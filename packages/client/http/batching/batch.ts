@@ -14,12 +14,12 @@ import {
   type WireOperation,
   type WireResult,
 } from "@dnd/api";
-import { Call } from "./failover/call.ts";
-import { type KeyCall, operationCall } from "./key_call.ts";
-import { reportIfDegraded, sendKeyCalls } from "./key_request.ts";
+import { Call } from "../failover/call.ts";
+import { type KeyCall, operationCall } from "../key_call.ts";
+import { reportIfDegraded, sendKeyCalls } from "../key_request.ts";
 import { sendInWindow } from "./request_window.ts";
-import { TimeLimit } from "./time_limit.ts";
-import type { Transport } from "./transport.ts";
+import { TimeLimit } from "../time_limit.ts";
+import type { Transport } from "../transport.ts";
 
 /** A batch that would need more phases is sent in one piece, and is not repeated. */
 const MAX_PHASES = 8;

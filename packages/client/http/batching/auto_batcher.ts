@@ -9,14 +9,14 @@
 // the queues of a node has an unknown outcome.
 import { type ConsistencyLevel, DndError, MAX_VALUE_BYTES_HEADER } from "@dnd/api";
 import { InFlightMap, performance, setImmediate } from "@dnd/async";
-import { allowsMinority, isLevelOne } from "./consistency.ts";
-import { Call } from "./failover/call.ts";
-import { isTransient } from "./failover/decide.ts";
-import type { Routing } from "./failover/node_selector.ts";
-import type { KeyCall } from "./key_call.ts";
-import { reportIfDegraded, sendKeyCalls } from "./key_request.ts";
-import { TimeLimit } from "./time_limit.ts";
-import type { Transport } from "./transport.ts";
+import { allowsMinority, isLevelOne } from "../consistency.ts";
+import { Call } from "../failover/call.ts";
+import { isTransient } from "../failover/decide.ts";
+import type { Routing } from "../failover/node_selector.ts";
+import type { KeyCall } from "../key_call.ts";
+import { reportIfDegraded, sendKeyCalls } from "../key_request.ts";
+import { TimeLimit } from "../time_limit.ts";
+import type { Transport } from "../transport.ts";
 
 /** A larger call would delay the others while it is uploaded, and gains little from a batch. */
 const MAX_CALL_BYTES = 16 * 1024;

@@ -8,28 +8,23 @@
 //    request is too costly or unsafe to repeat, a small read is hedged as its *stand-in*.
 // 5. The client returns to a node once that has passed its health checks (ejections.ts).
 // 6. A degraded answer counts as a failure, unless no node has a majority (majority_search.ts).
-//
-// A call tries the nodes in *rotations*, with a backoff between them. Failures end it after a few
-// rotations. Overload (429) is expected to pass, so only the deadline ends that.
+// 7. Once every node has failed, a call waits, and tries them all again (rotations.ts).
 import { DndError, TIMEOUT_ADVICE } from "@dnd/api";
-import { Backoff, clearTimeout, Deadline, performance, setImmediate, setTimeout } from "@dnd/async";
-import type { ClusterClock } from "../cluster_clock.ts";
-import { sendError } from "../request_errors.ts";
-import type { Call, Carrier } from "./call.ts";
-import { type Answer, isTransient } from "./decide.ts";
-import type { Endpoint, Transfer } from "./endpoint.ts";
-import { type HedgeDelay, MIN_DELAY_MS } from "./hedge_delay.ts";
-import { MajoritySearch } from "./majority_search.ts";
-import type { Failure, NodeSelector, Routing } from "./node_selector.ts";
-import { createTags } from "./tags.ts";
-
-const MAX_FAILED_ROTATIONS = 3;
+import { clearTimeout, performance, setImmediate, setTimeout } from "@dnd/async";
+import type { Call, Carrier } from "../failover/call.ts";
+import type { Answer } from "../failover/decide.ts";
+import type { Endpoint } from "../failover/endpoint.ts";
+import { MIN_DELAY_MS } from "./hedge_delay.ts";
+import { leaveLosers } from "./losers.ts";
+import { MajoritySearch } from "../failover/majority_search.ts";
+import type { Failure } from "../failover/node_selector.ts";
+import type { DeliveryContext, DeliveryPlan } from "./plan.ts";
+import { Rotations } from "./rotations.ts";
+import { openSend, passAnswers, selectCalls, type Send, transmitSend } from "./send.ts";
+import { createTags } from "../failover/tags.ts";
 
 /** How often a small read may stand in for the overdue requests of a node. */
 const STAND_IN_INTERVAL_MS = 500;
-
-/** A node is silent once it has had this many times as long as another needed for an answer. */
-const SILENCE_RATIO = 3;
 
 /** How long a silent node may still answer. For some writes, nothing else can tell the outcome. */
 const LAST_CHANCE_MS = 2_000;
@@ -40,47 +35,6 @@ const TIMED_OUT = new DndError("timeout", "The call has timed out");
 
 const DEGRADED = new DndError("unavailable", "no node with a majority has answered", { status: 0 });
 
-export interface Send<C extends Call = Call> extends Transfer {
-  readonly endpoint: Endpoint;
-  readonly calls: readonly C[];
-  /** The parameter `attempt`, if the nodes need it. */
-  readonly attempt: number | undefined;
-  readonly sentAt: number;
-  /** Aborts the request. */
-  readonly deadline: Deadline;
-  isSilent: boolean;
-  /** The node that has responded. */
-  nodeId: string | undefined;
-  /** Whether the response as a whole is degraded. A batch says that of each answer instead. */
-  isDegraded: boolean;
-}
-
-export interface DeliveryPlan<C extends Call> {
-  calls: readonly C[];
-  /** Makes the request, and returns an answer for each of its calls. */
-  transmit(send: Send<C>): Promise<Answer[]>;
-  /** Requests of one group take about the same time, and share a hedge delay. */
-  group: string;
-  /** Whether a send costs a node little. */
-  isCheap: boolean;
-  /** Hedges a small read that starts at an endpoint, to find out whether that is silent. */
-  sendStandIn?: ((endpoint: Endpoint) => void) | undefined;
-  /** Default: the request goes to the current node. */
-  routing?: Routing | undefined;
-  /** Set for a stand-in: the endpoint that it tests. */
-  suspect?: Endpoint | undefined;
-}
-
-export interface DeliveryContext {
-  nodes: NodeSelector;
-  clock: ClusterClock;
-  delay: HedgeDelay;
-  /** Whether the runtime may make a send twice. */
-  mayResend: boolean;
-  /** Resolves when the clock has a new sample, or the time is up. */
-  syncClock(timeoutMs: number): Promise<void>;
-}
-
 export class Delivery<C extends Call> implements Carrier {
   readonly #plan: DeliveryPlan<C>;
   readonly #context: DeliveryContext;
@@ -88,12 +42,9 @@ export class Delivery<C extends Call> implements Carrier {
   /** The unanswered sends, the oldest first. */
   #open: Send<C>[] = [];
   #attempt = 0;
-  /** The nodes that this rotation is done with. */
-  #failures: Failure[] = [];
-  #failedRotations = 0;
+  readonly #rotations = new Rotations();
   /** The nodes that have responded to a send. */
   readonly #nodeIds = new Set<string>();
-  #backoff: Backoff | undefined;
   #search: MajoritySearch | "not-begun" | "failed" = "not-begun";
   #state: "active" | "paused" | "ended" = "active";
   #hedgeTimer: ReturnType<typeof setTimeout> | undefined;
@@ -149,7 +100,10 @@ export class Delivery<C extends Call> implements Carrier {
     if (this.#endIfSettled()) {
       return;
     }
-    const calls = this.#select(({ openCount, limit }) => openCount === 0 && !limit.isOver);
+    const calls = selectCalls(
+      this.#plan.calls,
+      ({ openCount, limit }) => openCount === 0 && !limit.isOver,
+    );
     if (calls.length === 0) {
       return;
     }
@@ -166,30 +120,7 @@ export class Delivery<C extends Call> implements Carrier {
     }
   }
 
-  /** Returns the pending calls that qualify, except those that would overtake one of their key. */
-  #select(qualifies: (call: C) => boolean): C[] {
-    const heldKeys = new Set<string | undefined>();
-    const fallbackKeys = new Set<string | undefined>();
-
-    return this.#plan.calls.filter((call) => {
-      const { state, description } = call;
-      if (state === "settled") {
-        return false;
-      }
-      // A tagged write could be repeated without the fallback before it, so it waits for that.
-      const followsFallback = call.needsTag && fallbackKeys.has(description.key);
-      if (!qualifies(call) || followsFallback || heldKeys.has(description.key)) {
-        heldKeys.add(description.key);
-        return false;
-      }
-      if (state === "fallback") {
-        fallbackKeys.add(description.key);
-      }
-      return true;
-    });
-  }
-
-  #nextEndpoint(busy: readonly Send[], failures = this.#failures): Endpoint | undefined {
+  #nextEndpoint(busy: readonly Send[], failures = this.#rotations.failures): Endpoint | undefined {
     const endpoints = busy.map(({ endpoint }) => endpoint);
     const { routing } = this.#plan;
     const search = typeof this.#search === "object" ? this.#search : undefined;
@@ -225,14 +156,19 @@ export class Delivery<C extends Call> implements Carrier {
     // An overloaded node may well have a majority, and is asked again after a backoff.
     const isOverloaded = ({ endpoint, error }: Failure) =>
       error.status === 429 && search.isCandidate(endpoint);
-    if (endpoint !== undefined || (this.#open.length === 0 && this.#failures.some(isOverloaded))) {
+    if (
+      endpoint !== undefined ||
+      (this.#open.length === 0 && this.#rotations.failures.some(isOverloaded))
+    ) {
       return this.#repeatAt(endpoint);
     }
 
-    const unreachable = this.#failures.filter(({ error }) => error.code === "unreachable");
+    const unreachable = this.#rotations.failures.filter(
+      ({ error }) => error.code === "unreachable",
+    );
     search.stop();
     this.#search = "failed";
-    this.#failures = [];
+    this.#rotations.failures = [];
     const pending = this.#plan.calls.filter(({ isSettled }) => !isSettled);
     const descriptions = pending.map(({ description }) => description);
     this.#context.nodes.outages.record(descriptions, this.#nodeIds.size);
@@ -245,21 +181,8 @@ export class Delivery<C extends Call> implements Carrier {
 
   async #send(endpoint: Endpoint, calls: readonly C[]): Promise<void> {
     const delayMs = this.#context.delay.ms;
-    const send: Send<C> = {
-      endpoint,
-      calls,
-      attempt: this.#beginAttempt(calls),
-      sentAt: performance.now(),
-      deadline: new Deadline({}),
-      uploadBytes: 0,
-      hasResponse: false,
-      isSilent: false,
-      nodeId: undefined,
-      isDegraded: false,
-      onSilence: () => this.#moveAway(send),
-    };
-    calls.forEach((call) => call.openCount++);
-    endpoint.transfers.add(send);
+    const attempt = this.#beginAttempt(calls);
+    const send = openSend({ endpoint, calls, attempt }, () => this.#moveAway(send));
     if (!this.#isStandIn) {
       this.#context.delay.recordCalls(calls.length, { isHedge: this.#open.length > 0 });
     }
@@ -267,18 +190,7 @@ export class Delivery<C extends Call> implements Carrier {
     this.#hedgeAfter(delayMs * 2 ** (this.#open.length + (this.#isStandIn ? 1 : 0)));
     this.#open.push(send);
 
-    let answers: Answer[];
-    try {
-      answers = await send.deadline.wait(this.#plan.transmit(send));
-    } catch (cause) {
-      const error = sendError(cause, { url: endpoint.url, isSilent: send.deadline.hasExpired });
-      answers = calls.map(() => ({ error }));
-    }
-    if (send.isDegraded) {
-      answers.forEach((answer) => (answer.isDegraded = true));
-    }
-    send.deadline.release();
-    endpoint.transfers.delete(send);
+    const answers = await transmitSend(send, this.#plan.transmit);
     if (this.#state !== "ended") {
       this.#receive(send, answers, delayMs);
       this.#advance();
@@ -315,36 +227,14 @@ export class Delivery<C extends Call> implements Carrier {
       this.#nodeIds.add(send.nodeId);
     }
 
-    const undecidedKeys = new Set<string | undefined>();
-    let seeksMajority = false;
-    let failure: DndError | undefined;
-    let hasWon = false;
-    const isFirst = send.attempt === 1;
-    const mayBeResend = this.#context.mayResend;
-    for (const [position, call] of send.calls.entries()) {
-      call.openCount--;
-      // Ignore a read that follows an undecided write of its key, which it has to see.
-      const { key } = call.description;
-      if (call.isSettled || (!call.isWrite && undecidedKeys.has(key))) {
-        continue;
-      }
-
-      const answer = answers[position] as Answer;
-      const mayFindMajority = this.#mayFindMajority(call);
-      const decision = call.receive(answer, { isFirst, mayFindMajority, mayBeResend });
-      const hasFailed = answer.error !== undefined && isTransient(answer.error);
-      const isSecondBest = answer.isDegraded === true && mayFindMajority;
-      failure = hasFailed ? answer.error : failure;
-      seeksMajority ||= decision === "seek-majority";
-      hasWon ||= call.isSettled && !hasFailed && !isSecondBest;
-      if (call.isSettled && (hasFailed || isSecondBest)) {
-        // A write that cannot be repeated will not show whether another node does better.
-        this.#sendStandIns([send]);
-      } else if (call.isWrite && !call.isSettled) {
-        undecidedKeys.add(key);
-      }
+    const verdict = passAnswers(send, answers, {
+      mayBeResend: this.#context.mayResend,
+      mayFindMajority: (call) => this.#mayFindMajority(call),
+    });
+    if (verdict.hasSettledForLess) {
+      // A write that cannot be repeated will not show whether another node does better.
+      this.#sendStandIns([send]);
     }
-
     this.#plan.calls.forEach((call) => call.failIfPointless());
 
     if (send.hasResponse && !send.isSilent && !this.#isStandIn) {
@@ -353,15 +243,18 @@ export class Delivery<C extends Call> implements Carrier {
       const { sentAt } = earlier.find(({ endpoint }) => endpoint.url !== send.endpoint.url) ?? send;
       this.#context.delay.addSample(performance.now() - sentAt, delayMs);
     }
-    failure = seeksMajority ? DEGRADED : failure;
-    const failures = this.#failures;
-    this.#failures = hasWon ? [] : [...failures];
+    const { hasWon, seeksMajority } = verdict;
+    const failure = seeksMajority ? DEGRADED : verdict.failure;
+    const failures = this.#rotations.failures;
+    this.#rotations.failures = hasWon ? [] : [...failures];
     if (failure !== undefined) {
-      this.#failures.push({ endpoint: send.endpoint, error: failure });
+      this.#rotations.failures.push({ endpoint: send.endpoint, error: failure });
     }
 
     if (hasWon) {
-      this.#leaveLosers(send, earlier, failures);
+      const isRouted = this.#plan.routing !== undefined;
+      const race = { winner: send, earlier, failures, isStandIn: this.#isStandIn, isRouted };
+      this.#sendStandIns(leaveLosers(race, this.#context));
     } else if (wasLatestHedge && failure === undefined) {
       // The hedge was answered, but has decided no call, and so cannot show who is silent.
       this.#sendStandIns(earlier);
@@ -372,34 +265,6 @@ export class Delivery<C extends Call> implements Carrier {
     if (seeksMajority && this.#search === "not-begun") {
       this.#beginSearch(send.endpoint);
     }
-  }
-
-  #leaveLosers(winner: Send<C>, earlier: readonly Send<C>[], failures: readonly Failure[]): void {
-    const { nodes, delay } = this.#context;
-    const now = performance.now();
-    const latencyMs = now - winner.sentAt;
-
-    // After a narrow or a slow win, the earlier node may only be overloaded, and repeats of all its
-    // calls would add to that. The client still moves, to stay with its latest write.
-    const isConclusive = this.#isStandIn || latencyMs < MIN_DELAY_MS;
-    const isSilent = ({ sentAt }: Send) => isConclusive && now - sentAt > SILENCE_RATIO * latencyMs;
-    const overtaken = earlier.filter((send) => isSilent(send) || !this.#isStandIn);
-    if (overtaken.length < earlier.length) {
-      // The stand-in was inconclusive. The next waits longer, or a distant node could never win.
-      delay.addSample(latencyMs, delay.ms);
-    }
-
-    // If several replicas refuse calls, routing around them would add to their load, and could
-    // sustain an overload after its cause has gone.
-    const isOneOfSeveral =
-      this.#plan.routing !== undefined && (failures.length > 1 || nodes.hasLeftAny);
-    const failed = failures.filter(({ error }) => !isOneOfSeveral || error.status === 0);
-
-    nodes.recordWin(winner.endpoint, [
-      ...overtaken.map((send) => ({ endpoint: send.endpoint, isSilent: isSilent(send) })),
-      ...failed.map(({ endpoint }) => ({ endpoint, isSilent: false })),
-    ]);
-    this.#sendStandIns(overtaken.filter(({ endpoint }) => endpoint.transfers.size > 1));
   }
 
   #hedgeAfter(delayMs: number): void {
@@ -418,14 +283,14 @@ export class Delivery<C extends Call> implements Carrier {
     }
 
     const needsSpare = (call: C) => call.spare !== undefined && !this.#mayFindMajority(call);
-    if (this.#select(mayHedge).some(needsSpare)) {
+    if (selectCalls(this.#plan.calls, mayHedge).some(needsSpare)) {
       // The open sends wait for a majority, which the spare tags do not need.
       return this.#repeatAt(this.#nextEndpoint([], []));
     }
 
     const { isCheap, group, sendStandIn } = this.#plan;
     const { delay } = this.#context;
-    const callCount = this.#select(mayHedge).length;
+    const callCount = selectCalls(this.#plan.calls, mayHedge).length;
     const isCostly = overdue.isTransferring || !delay.canAfford(callCount);
     // Without a stand-in, only a repeat can show that the node is silent.
     const mayRepeat = isCheap && callCount > 0 && (!isCostly || sendStandIn === undefined);
@@ -444,7 +309,7 @@ export class Delivery<C extends Call> implements Carrier {
   }
 
   #repeatAt(endpoint: Endpoint | undefined): void {
-    const calls = this.#select(mayHedge);
+    const calls = selectCalls(this.#plan.calls, mayHedge);
     if (endpoint !== undefined && calls.length > 0) {
       void this.#send(endpoint, calls);
     }
@@ -483,28 +348,8 @@ export class Delivery<C extends Call> implements Carrier {
       .then(() => this.#resume());
   }
 
-  /** Ends a rotation, and gives up the calls that have no time for another. */
   #backOff(): void {
-    const errors = this.#failures.map(({ error }) => error);
-    const overload = errors.findLast(({ status }) => status === 429);
-    const error = (overload ?? errors.at(-1)) as DndError;
-    const { limit } = this.#firstPending;
-    this.#failures = [];
-    this.#failedRotations += overload === undefined ? 1 : 0;
-    this.#backoff ??= new Backoff(limit.overloadTimeoutMs ?? limit.remainingMs);
-
-    const mayRetry = this.#failedRotations < MAX_FAILED_ROTATIONS;
-    const delayMs = mayRetry ? this.#backoff.nextDelayMs(error.retryAfterMs) : undefined;
-    if (overload !== undefined && delayMs !== undefined) {
-      limit.extendForOverload(delayMs);
-    }
-    for (const call of this.#plan.calls) {
-      const isIdle = !call.isSettled && call.openCount === 0;
-      if (isIdle && (delayMs ?? Infinity) >= call.limit.remainingMs) {
-        call.fail(overload ?? call.error ?? error);
-      }
-    }
-
+    const delayMs = this.#rotations.end(this.#plan.calls, this.#firstPending.limit);
     if (!this.#endIfSettled()) {
       this.#state = "paused";
       this.#backoffTimer = setTimeout(() => this.#resume(), delayMs);

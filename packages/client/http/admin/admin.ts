@@ -11,11 +11,11 @@ import {
 } from "@dnd/api";
 import { MAX_TIMEOUT_MS, performance } from "@dnd/async";
 import { exportEntries, importEntries } from "./backup.ts";
-import { decodeObject } from "./decode.ts";
-import type { Send } from "./failover/delivery.ts";
-import { isUnsafeInPath, keyPath, withQuery } from "./paths.ts";
-import type { ApiRequest, ApiResponse } from "./request.ts";
-import type { Transport } from "./transport.ts";
+import { decodeObject } from "../decode.ts";
+import type { Send } from "../delivery/send.ts";
+import { isUnsafeInPath, keyPath, withQuery } from "../paths.ts";
+import type { ApiRequest, ApiResponse } from "../request.ts";
+import type { Transport } from "../transport.ts";
 
 const READINESS_POLL_INTERVAL_MS = 100;
 

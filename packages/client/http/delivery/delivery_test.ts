@@ -4,7 +4,7 @@ import { sleep } from "@dnd/async";
 import { expect } from "chai";
 import { rejectionOf } from "../../_test_utils.ts";
 import type { Client, ClientOptions } from "../../create_client.ts";
-import { createFetchClient, type HttpClient } from "../http_client.ts";
+import { createFetchClient, type HttpClient } from "../runtime/http_client.ts";
 import { createKeyValueApi } from "../key_value.ts";
 import { Transport } from "../transport.ts";
 import {
@@ -23,7 +23,7 @@ import {
   refuseTags,
   settle,
   useVirtualTime,
-} from "./_test_utils.ts";
+} from "../failover/_test_utils.ts";
 import { MIN_DELAY_MS } from "./hedge_delay.ts";
 
 const QUORUM = { w: "quorum" } as const;

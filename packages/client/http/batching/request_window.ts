@@ -1,8 +1,8 @@
 // Limits the batches and the transactions in flight for each level: to four of the largest, or to
 // about 4 MiB. The rest wait in the client, where a timeout leaves no doubt about their outcome.
 import { Semaphore } from "@dnd/async";
-import type { TimeLimit } from "./time_limit.ts";
-import type { Transport } from "./transport.ts";
+import type { TimeLimit } from "../time_limit.ts";
+import type { Transport } from "../transport.ts";
 
 const MAX_WINDOW_WEIGHT = 4_096;
 const REQUEST_WEIGHT = 16;

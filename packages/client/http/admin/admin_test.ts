@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { setTimerSource, sleep } from "@dnd/async";
 import FakeTimers from "@sinonjs/fake-timers";
 import { expect } from "chai";
-import { nodeResponse } from "../_test_utils.ts";
-import { createClient } from "../create_client.ts";
+import { nodeResponse } from "../../_test_utils.ts";
+import { createClient } from "../../create_client.ts";
 
 describe("readiness", () => {
   it("reports a node that refuses every request as not ready", async () => {

@@ -9,8 +9,8 @@ import {
   sendJson,
   sendProblem,
   useScriptedNode,
-} from "../_test_utils.ts";
-import { createClient } from "../create_client.ts";
+} from "../../_test_utils.ts";
+import { createClient } from "../../create_client.ts";
 
 const WRITTEN: WireResult = { status: 200, etag: '"1"' };
 
