@@ -31,6 +31,13 @@ export const LANE_MARK = "7aceac";
 
 /** Returns the idempotency key of a lane for a time, in milliseconds since the Unix epoch. */
 export function idempotencyKeyInLane(laneId: string, timeMs: number): string {
-  const digits = timeMs.toString(16).padStart(12, "0") + LANE_MARK + laneId;
-  return digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+  // Every update needs a key, and V8 prints small integers much faster than large ones.
+  const high = toHex(Math.floor(timeMs / 2 ** 24), 6);
+  const low = toHex(timeMs % 2 ** 24, 6);
+  const rest = LANE_MARK + laneId;
+  return `${high}${low.slice(0, 2)}-${low.slice(2)}-${rest.slice(0, 4)}-${rest.slice(4, 8)}-${rest.slice(8)}`;
+}
+
+function toHex(integer: number, length: number): string {
+  return integer.toString(16).padStart(length, "0");
 }

@@ -231,16 +231,20 @@ export function decodeUpdateResult<T>(
   if (value === undefined) {
     throw lostDocumentError();
   }
-  const bytes =
-    encoding === "json"
-      ? new TextEncoder().encode(JSON.stringify(value))
-      : textToBytes({ encoding, value: value as string });
+  const decoded = raw
+    ? toBytes({ encoding, value })
+    : decodeItemValue({ encoding, value, contentType: "application/json" });
+  const update = { value: decoded as T };
+  return Object.assign(decodeWriteResult(result), update, decodeExpiry(result.expires));
+}
 
-  return {
-    ...decodeWriteResult(result),
-    value: (raw ? bytes : decodeValue(bytes, "application/json")) as T,
-    ...decodeExpiry(result.expires),
-  };
+function toBytes({
+  encoding,
+  value,
+}: Required<Pick<WireResult, "encoding" | "value">>): Uint8Array {
+  return encoding === "json"
+    ? new TextEncoder().encode(JSON.stringify(value))
+    : textToBytes({ encoding, value: value as string });
 }
 
 /** A node keeps no large document for the repeat of a patch, so the call has no result. */

@@ -40,19 +40,20 @@ export function encodeOperation(operation: BatchOperation): WireOperation {
   const { ttlMs } = operation as { ttlMs?: number };
   const ttl = ttlMs === undefined ? undefined : formatDuration(ttlMs);
   const { ifMatch, ifNoneMatch } = normalizePreconditions(operation);
-  const write = { op, key, ifMatch, ifNoneMatch, ttl };
+  // Extend this object in place. In V8, a spread with added properties costs many times as much.
+  const write: WireOperation = { op, key, ifMatch, ifNoneMatch, ttl };
   if (operation.op === "increment") {
     // Check the numbers here, because JSON would turn NaN into null before the node sees it.
     checkIncrement(operation);
     const { by, min, max } = operation;
-    return { ...write, by, min, max };
+    return Object.assign(write, { by, min, max });
   }
   if (operation.op === "patch") {
-    return { ...write, ...bytesToText(encodePatch(operation.value)) };
+    return Object.assign(write, bytesToText(encodePatch(operation.value)));
   }
   if (operation.op === "put") {
     const { value: bytes, contentType } = encodeValue(operation.value, operation.contentType);
-    return { ...write, contentType, ...bytesToText(bytes) };
+    return Object.assign(write, { contentType }, bytesToText(bytes));
   }
   operation.op satisfies "delete" | "touch";
   return write;

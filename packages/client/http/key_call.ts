@@ -133,14 +133,16 @@ export function incrementCall(
   key: string,
   options: IncrementOptions & Options,
 ): KeyCall<UpdateResult<number>> {
-  const operation = encodeOperation({ ...options, op: "increment", key });
+  const { by, min, max, ttlMs, ifMatch, ifNoneMatch } = options;
+  const fields = { op: "increment", key, by, min, max, ttlMs, ifMatch, ifNoneMatch } as const;
+  const operation = encodeOperation(fields);
   const decodeResult = (result: WireResult) => decodeUpdateResult<number>(result);
   if (isUnsafeInPath(key)) {
     return operationCall(operation, options, decodeResult);
   }
 
   return routeCall("increment", key, options, {
-    query: { by: options.by, min: options.min, max: options.max },
+    query: { by, min, max },
     decodeResponse: (response) => decodeUpdateResponse(response),
     isShareable: hasBatchableOptions(options),
     toOperation: () => operation,
@@ -202,7 +204,7 @@ function routeCall<T>(
   const { body, decodeResponse, isShareable, toOperation, decodeResult } = parts;
   const [method, prefix] = OPERATIONS[op].route;
   const path = keyPath(prefix, key);
-  const query = { ...parts.query, ttl: formatTtl(options) };
+  const query = Object.assign(parts.query ?? {}, { ttl: formatTtl(options) });
   const headers = preconditionHeaders(options);
   if (body !== undefined) {
     headers["content-type"] = body.contentType;

@@ -100,7 +100,8 @@ async function sendAsBatch(
 ): Promise<Answer[]> {
   const { calls } = send;
   const ops = calls.map(({ description, tag }): WireOperation => {
-    return tag === undefined ? description.toOperation() : { ...description.toOperation(), ...tag };
+    const operation = description.toOperation();
+    return tag === undefined ? operation : Object.assign({}, operation, tag);
   });
   const message = {
     method: "POST",
