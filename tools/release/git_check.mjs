@@ -115,7 +115,8 @@ const CHECKS = {
   yarn: {
     tools: ["yarn@1"],
     check(project) {
-      project.shell(`YARN_REGISTRY=$(npm config get registry) yarn add '${GIT_URL}'`);
+      const yarn = "YARN_REGISTRY=$(npm config get registry) yarn";
+      project.shell(`${yarn} add --ignore-engines 'dnd@${GIT_URL}'`);
       checkNode(project);
     },
   },
