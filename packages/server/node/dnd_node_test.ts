@@ -42,3 +42,20 @@ describe("The last member of a cluster", () => {
     expect(warning).to.include("--rejoin");
   });
 });
+
+describe("entries() with a limit beyond the first page", () => {
+  it("stops after that many keys, in a node and in a client", async () => {
+    await using node = await createNode({ ephemeral: true, http: {} });
+    await using client = createClient({ urls: [`http://${node.httpAddress}`], timeoutMs: 60_000 });
+    const keys = Array.from({ length: 1_003 }, (_, index) => String(1_000 + index));
+    await Promise.all(keys.map((key) => client.put(key, 1)));
+
+    for (const dnd of [node, client]) {
+      const listed: string[] = [];
+      for await (const { key } of dnd.entries({ limit: 1_001 })) {
+        listed.push(key);
+      }
+      expect(listed).to.deep.equal(keys.slice(0, 1_001));
+    }
+  });
+});

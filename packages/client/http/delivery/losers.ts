@@ -20,7 +20,7 @@ export interface Race {
   isRouted: boolean;
 }
 
-/** Tells the node selector of a win. Returns the overtaken sends whose nodes have other requests. */
+/** Tells the node selector of a win. Returns the overtaken sends whose nodes are still busy. */
 export function leaveLosers(
   { winner, earlier, failures, isStandIn, isRouted }: Race,
   { nodes, delay }: DeliveryContext,
