@@ -63,7 +63,7 @@ function Session(props: {
     return () => removeEventListener("beforeunload", warn);
   }, []);
 
-  // The URL names the keys that this token was using. A link that has only led to the sign-in stays.
+  // The URL names the keys that this token was using. A link that only led to the sign-in stays.
   const forgetRoute = () => replaceRoute({ page: currentRoute().page });
   const wasAccepted = useRef(false);
   wasAccepted.current ||= grants !== undefined;

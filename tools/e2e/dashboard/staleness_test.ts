@@ -69,7 +69,7 @@ describe("The age of the dashboard's figures", function () {
       elements
         .filter((each) => each.scrollHeight > each.clientHeight)
         .filter((each) => getComputedStyle(each).overflowY === "auto")
-        .map((each) => each.className || each.tagName),
+        .map((each) => each.getAttribute("class") ?? each.tagName),
     );
     expect(scrollingLists).to.deep.equal([]);
 
