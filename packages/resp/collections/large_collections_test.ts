@@ -53,7 +53,7 @@ for (const { type, add, remove, scan } of [
 
     it("is decoded outside the time limit of a script", async () => {
       mock.method(type, "parse", (json: string) => {
-        const endsAt = performance.now() + scriptTimeoutMs(NAMES.length);
+        const endsAt = performance.now() + scriptTimeoutMs(NAMES.length, 1);
         while (performance.now() < endsAt) {
           parse(json);
         }

@@ -1,6 +1,7 @@
 // EVAL and SCRIPT. The folder scripting/ has what runs and stores the scripts.
 import { isUnderAny } from "../permissions.ts";
 import { OK, RefusalError, ReplyError } from "../reply.ts";
+import { usesArgumentsAsKeys } from "../scripting/argument_keys.ts";
 import { type EvalRequest, Evaluation } from "../scripting/evaluation.ts";
 import { noScriptError } from "../scripting/script_client.ts";
 import { type Script, SCRIPTS_PREFIX, sha1Hex } from "../scripting/script_store.ts";
@@ -62,7 +63,8 @@ function planEval(
 ): Plan {
   const findScript = find(script, client);
   const keys = rest.splice(0, toKeyCount(keyCount, rest.length));
-  const { storeKeys, forbiddenKeys } = resolveKeys(keys, client);
+  const declared = find === bySource && usesArgumentsAsKeys(script) ? [...keys, ...rest] : keys;
+  const { storeKeys, forbiddenKeys } = resolveKeys(declared, client);
   const writableKeys = new Set(storeKeys.filter((key) => mayWrite(client, key)));
 
   // The script gets a copy of the client's state. It runs later, and by then a pipelined SELECT may

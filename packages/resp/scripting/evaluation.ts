@@ -151,7 +151,8 @@ export class Evaluation implements Gate {
     const call = (request: Buffer[]) => this.#call(request, effects);
     const isFirstRun = !this.#hasRun;
     this.#hasRun = true;
-    const invocation = { keys, args, call, timeoutMs: scriptTimeoutMs(memberCount) };
+    const timeoutMs = scriptTimeoutMs(memberCount, storeKeys.size);
+    const invocation = { keys, args, call, timeoutMs };
     const reply = client.scripts.runner.run(script, this.#usage, invocation);
     if (reply === INTERRUPTED) {
       this.#hasRun = false;

@@ -50,6 +50,27 @@ describe("A script", () => {
     }
   });
 
+  it("may take keys from a loop over ARGV, as Laravel's flush of a tag does", async () => {
+    const source = `
+      for _, key in ipairs(KEYS) do
+        redis.call('DEL', key)
+        for _, tag in ipairs(ARGV) do redis.call('ZREM', tag, key) end
+      end`;
+    await send("mset a 1 b 2 c 3", "zadd tag 0 a 0 b 0 c");
+
+    const replies = await send(["eval", source, "2", "a", "b", "tag"], "exists a b c", "zcard tag");
+
+    expect(replies).to.deep.equal(["$-1", ":1", ":1"]);
+  });
+
+  it("stays on its one key if it loops over arguments that are no keys", async () => {
+    const source = "for _, member in ipairs(ARGV) do redis.call('sadd', KEYS[1], member) end";
+
+    await send(["eval", source, "1", "key", "a", "b"]);
+
+    expect(operationsOnKey()).to.deep.equal(["modify redis/0/key"]);
+  });
+
   it("changes nothing if an unsupported command fails it, and is reported", async () => {
     const source = "redis.call('set', KEYS[1], 1) redis.call('PUBLISH', 'channel', 1)";
 

@@ -8,6 +8,9 @@ export const SCRIPT_TIMEOUT_MS = 250;
 /** A script may call a command for each member, so its time limit grows with its collection. */
 const MEMBERS_PER_MS = 25;
 
+/** It may also call several commands for each of its keys. */
+const MS_PER_KEY = 1;
+
 /** The node serves nothing meanwhile, and an update may run its script twice. */
 const MAX_SCRIPT_TIMEOUT_MS = 2500;
 
@@ -20,8 +23,8 @@ export interface Invocation {
 }
 
 /** Returns the time limit of a script whose keys have this many members, which may be 0. */
-export function scriptTimeoutMs(memberCount: number): number {
-  const neededMs = Math.floor(memberCount / MEMBERS_PER_MS);
+export function scriptTimeoutMs(memberCount: number, keyCount: number): number {
+  const neededMs = Math.max(Math.floor(memberCount / MEMBERS_PER_MS), keyCount * MS_PER_KEY);
   return Math.min(Math.max(neededMs, SCRIPT_TIMEOUT_MS), MAX_SCRIPT_TIMEOUT_MS);
 }
 
