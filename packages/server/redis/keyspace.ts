@@ -49,7 +49,7 @@ import type { RedisContext } from "./context.ts";
 import { LongWork } from "./long_work.ts";
 
 /** A transaction gets this much longer for each of its keys than an operation on one. */
-const TIMEOUT_PER_KEY_MS = 2;
+const TIMEOUT_PER_KEY_MS = 5;
 
 interface KeyRead {
   key: string;

@@ -181,6 +181,12 @@ export const TRANSACTION_MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "[...error.causes.keys()][0]",
     caughtBy: "transaction-shared-round-with-down-key",
   },
+  "transactions: a large transaction does not lock its contended keys first": {
+    file: "replication/atomic/transaction/coordinator.ts",
+    original: "!hasFewContended",
+    replacement: "true",
+    caughtBy: "transaction-many-keys-and-a-busy-one",
+  },
   "transactions: a reading transaction does not compare its versions": {
     file: "replication/atomic/transaction/read_only.ts",
     original: "versionOf(found) === versionOf(later[at])",

@@ -39,6 +39,7 @@ import { KeyState } from "../key_state.ts";
 import { LockWaits } from "../lock_waits.ts";
 import { Proposer, type ProposerNode, type ProposerOptions } from "../proposer.ts";
 import { decidedBytesOf, MAX_TRANSACTION_BYTES } from "./evaluate_steps.ts";
+import { CHUNK_KEYS, mapInChunks } from "./in_chunks.ts";
 import { KeyBallots } from "./key_ballots.ts";
 
 /** The failure of some keys, before anything was decided. Commands without them can start again. */
@@ -79,6 +80,8 @@ export class TransactionCoordinator {
    */
   readonly #ownAttempts = new Map<string, Results>();
   #abortCount = 0;
+  /** How long step 1 last took for all keys. */
+  #prepareMs = 0;
 
   constructor(
     node: ProposerNode,
@@ -126,26 +129,50 @@ export class TransactionCoordinator {
 
     // 1. Prepare.
     const startedAt = performance.now();
-    const prepared = await this.#prepare();
-    if (prepared === "restart") {
+    const [firstKeys, laterKeys] = this.#divideKeys();
+    const prepared = await this.#prepare(firstKeys);
+    if (laterKeys.length === 0) {
+      this.#prepareMs = performance.now() - startedAt;
+    }
+    if (prepared === "outbid") {
+      await this.#ballots.backOff();
+    }
+    if (!Array.isArray(prepared)) {
       return "restart";
     }
     this.#ballots.recordPrepare();
     const patience = patienceFor({
       coordinatorId: selfId,
-      prepareMs: performance.now() - startedAt,
+      prepareMs: this.#prepareMs,
       inputBytes: this.#commands.reduce((sum, { request }) => sum + (request.inputBytes ?? 0), 0),
       abortCount: this.#abortCount,
     });
 
     return settler.run(record, () =>
-      this.#lockAndCommit(ballot, prepared, { record, ...patience }),
+      this.#lockAndCommit(ballot, prepared, laterKeys, { record, ...patience }),
     );
+  }
+
+  /**
+   * Returns the keys with which steps 1 and 2 begin, and those that follow once these are locked.
+   * For thousands of keys, the steps take longer than any reservation lasts, so the updates of a
+   * single busy key would outbid every attempt. The few contended keys therefore go first.
+   */
+  #divideKeys(): [readonly string[], readonly string[]] {
+    const { contendedKeys } = this.#ballots;
+    const hasFewContended = contendedKeys.size > 0 && contendedKeys.size <= CHUNK_KEYS;
+    if (this.#keys.length <= CHUNK_KEYS || !hasFewContended) {
+      return [this.#keys, []];
+    }
+    // The first key stays first, because the record is stored with it.
+    const goesFirst = (key: string, position: number) => position === 0 || contendedKeys.has(key);
+    return [this.#keys.filter(goesFirst), this.#keys.filter((key, at) => !goesFirst(key, at))];
   }
 
   async #lockAndCommit(
     ballot: string,
     prepared: readonly VotedKey[],
+    laterKeys: readonly string[],
     lock: Omit<Lock, "base">,
   ): Promise<Decided | "restart"> {
     const { settler } = this.#node;
@@ -155,7 +182,13 @@ export class TransactionCoordinator {
     // could time out meanwhile and be reported as `not-applied`, although it will be decided.
     let evaluation: Evaluation | undefined;
     try {
-      const locked = await this.#lock(prepared, lock);
+      let locked = await this.#lock(prepared, lock);
+      if (locked !== "outbid" && laterKeys.length > 0) {
+        const later = await this.#prepare(laterKeys);
+        prepared = Array.isArray(later) ? [...prepared, ...later] : prepared;
+        const lockedLater = Array.isArray(later) ? await this.#lock(later, lock) : "outbid";
+        locked = lockedLater === "outbid" ? lockedLater : [...locked, ...lockedLater];
+      }
       evaluation = locked === "outbid" ? undefined : this.#evaluate(prepared, locked);
     } finally {
       if (evaluation === undefined) {
@@ -179,19 +212,20 @@ export class TransactionCoordinator {
     }
 
     // 5. Commit, and 6. unlock.
-    const acks = await Promise.all(this.#ignoringLocks.store(entriesOf(decision)));
+    const acks = await mapInChunks(entriesOf(decision), (chunk) =>
+      this.#ignoringLocks.store(chunk),
+    );
     this.#unlock(record, prepared, decision);
     const acked = acks.length === 0 ? 0 : Math.min(...acks.map((each) => each.acked));
     return { committed, results, acked, contendedKeys: this.#ballots.contendedKeys };
   }
 
   /** Step 1. Afterwards, the entry of each key is on a majority, and includes its last proposal. */
-  async #prepare(): Promise<VotedKey[] | "restart"> {
-    const messages = this.#keys.map((key) => ({ key, ballot: this.#ballots.of(key) }));
+  async #prepare(keys: readonly string[]): Promise<VotedKey[] | "outbid" | "restart"> {
+    const messages = keys.map((key) => ({ key, ballot: this.#ballots.of(key) }));
     const votes = await this.#poll(messages);
     if (votes === "outbid") {
-      await this.#ballots.backOff();
-      return "restart";
+      return "outbid";
     }
 
     const times = this.#node.times();
@@ -212,7 +246,7 @@ export class TransactionCoordinator {
       return { key, ballot, current, votes: own };
     });
 
-    const blocked = this.#keys.filter((_, position) => prepared[position] === "restart");
+    const blocked = keys.filter((_, position) => prepared[position] === "restart");
     if (blocked.length > 0) {
       this.#ballots.recordWait(blocked);
       return "restart";
@@ -301,7 +335,11 @@ export class TransactionCoordinator {
   }
 
   async #poll(messages: readonly PaxosMessage[]): Promise<Vote[][] | "outbid"> {
-    const votes = await forEachKey(messages, (message) => this.#replicas.poll(message));
+    const votes = await forEachKey(
+      messages,
+      (message) => this.#replicas.poll(message),
+      mapInChunks,
+    );
     const outbid = messages.filter(({ key }, at) => this.#ballots.isOutbid(key, votes[at] ?? []));
     return outbid.length > 0 ? "outbid" : votes;
   }
@@ -337,14 +375,18 @@ export function countThatFit(
   return firstExcess === -1 ? commands.length : Math.max(firstExcess, 1);
 }
 
-/** Runs a step for all keys at once. It finds all that fail, or each would cost another round. */
+/**
+ * Runs a step for all keys, by default at once. It finds all that fail, or each would cost another
+ * round.
+ */
 async function forEachKey<Item extends { key: string }, T>(
   items: readonly Item[],
   step: (item: Item, position: number) => Promise<T>,
+  map: typeof mapInChunks = (all, start) => Promise.all(start(all)),
 ): Promise<T[]> {
   const failures = new Map<string, unknown>();
-  const results = await Promise.all(
-    items.map((item, position) =>
+  const results = await map([...items.entries()], (chunk) =>
+    chunk.map(([position, item]) =>
       step(item, position).catch((error: unknown) => void failures.set(item.key, error)),
     ),
   );

@@ -24,6 +24,9 @@ const LOAD_RETRY_DELAY_MS = 5_000;
  */
 const MAX_LOCK_AGE_MS = 1_000;
 
+/** A transaction on thousands of keys needs longer, and watching each of them would slow it down. */
+const MAX_AGE_PER_LOCK_MS = 0.5;
+
 /**
  * Each replica of a key waits this much longer than the previous one, so that few rounds compete.
  */
@@ -78,9 +81,14 @@ export class LockWatchdog {
       return;
     }
 
+    const maxAgeMs = Math.max(MAX_LOCK_AGE_MS, locks.held.size * MAX_AGE_PER_LOCK_MS);
     for (const [key, held] of locks.held) {
+      if (now - held.since < maxAgeMs) {
+        // The remaining ones are younger still.
+        break;
+      }
       const rank = placement.routingTable.replicasOf(partitionOf(key)).indexOf(placement.self.id);
-      const isDue = now - held.since >= MAX_LOCK_AGE_MS + Math.max(rank, 0) * STAGGER_MS;
+      const isDue = now - held.since >= maxAgeMs + Math.max(rank, 0) * STAGGER_MS;
       if (isDue && !this.#retryAt.has(key)) {
         this.#retryAt.set(key, Infinity);
         const replace = () =>

@@ -6,6 +6,7 @@ import { withoutBallot } from "@dnd/store/replica";
 import { read } from "../../coordinator/read.ts";
 import type { Found, StrictReplicas } from "../../coordinator/replicas.ts";
 import type { KeyRecord, ReadDetail } from "../../replica/replica.ts";
+import { mapInChunks } from "./in_chunks.ts";
 
 /** After this many, the keys are too busy, and the transaction takes locks. */
 const MAX_ATTEMPTS = 3;
@@ -21,11 +22,12 @@ export async function readTogether(
   detail: ReadDetail,
   checkSizes: (headers: readonly Found[]) => void,
 ): Promise<(KeyRecord | undefined)[] | undefined> {
-  let earlier = keys.length === 1 ? undefined : await Promise.all(read(replicas, keys, "header"));
+  const readAll = (form: ReadDetail) => mapInChunks(keys, (chunk) => read(replicas, chunk, form));
+  let earlier = keys.length === 1 ? undefined : await readAll("header");
 
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     checkSizes(earlier ?? []);
-    const later = await Promise.all(read(replicas, keys, detail));
+    const later = await readAll(detail);
     if (earlier?.every((found, at) => versionOf(found) === versionOf(later[at])) ?? true) {
       return later.map(({ record }) => record);
     }

@@ -17,10 +17,12 @@ import {
   tombstoneFor,
 } from "../../paxos/transaction.ts";
 import { Ballots } from "../ballots.ts";
+import { mapInChunks } from "./in_chunks.ts";
 
 /** Enough to move the largest decision across a narrow link. A lost quorum ends the work sooner. */
 const SETTLE_TIMEOUT_MS = 120_000;
 const RELEASE_TIMEOUT_MS = 10_000;
+const RELEASE_TIMEOUT_PER_KEY_MS = 2;
 
 const FIRST_POLL_DELAY_MS = 1;
 const MAX_POLL_DELAY_MS = 32;
@@ -91,12 +93,17 @@ export class RecordSettler implements Settler {
     const send = (signal: AbortSignal) => {
       const replicas = this.#replicasFor(signal);
       const tombstone = tombstoneFor(record, ballotOfRecord(record));
-      const sent = unlocks.map((unlock) => replicas.poll(unlock));
-      return Promise.allSettled([...sent, ...replicas.store([tombstone])]);
+      // The tombstone goes last, or others would replace the locks before their unlocks arrive.
+      const sends = [
+        ...unlocks.map((each) => () => replicas.poll(each)),
+        () => Promise.all(replicas.store([tombstone])),
+      ];
+      return mapInChunks(sends, (chunk) => chunk.map((each) => Promise.allSettled([each()])));
     };
     // Ignoring a failure is safe: a replica that keeps a lock replaces it (lock_watchdog.ts).
     const forget = () => this.#releasing.delete(record);
-    withTimeout(send, { timeoutMs: RELEASE_TIMEOUT_MS }).then(forget, forget);
+    const timeoutMs = Math.max(RELEASE_TIMEOUT_MS, unlocks.length * RELEASE_TIMEOUT_PER_KEY_MS);
+    withTimeout(send, { timeoutMs }).then(forget, forget);
   }
 
   /** Looks for the record's tombstone for as long as the lock asks, and then forces the outcome. */
@@ -150,7 +157,8 @@ export class RecordSettler implements Settler {
 
       const decision = encoded && decodeDecision(encoded);
       if (!hasEnded) {
-        await Promise.all(replicas.store(decision === undefined ? [] : entriesOf(decision)));
+        const entries = decision === undefined ? [] : entriesOf(decision);
+        await mapInChunks(entries, (chunk) => replicas.store(chunk));
         this.#events.emit("transactionSettled", decision === undefined ? "aborted" : "committed");
       }
       await replicas.store([tombstoneFor(record, ballot)])[0];

@@ -42,6 +42,7 @@ import {
   type StepResult,
   type TransactionRequest,
 } from "./evaluate_steps.ts";
+import { mapInChunks } from "./in_chunks.ts";
 import { readTogether } from "./read_only.ts";
 
 const MAX_OPERATIONS = 1_000;
@@ -141,7 +142,7 @@ export async function submit(
   const { signal } = ticket;
   if (keys.length * maxValueBytes > MAX_LOADED_BYTES) {
     const replicas = new One(context, { level: "one", signal });
-    checkSizes(await Promise.all(replicas.lookUp(keys, "version")));
+    checkSizes(await mapInChunks(keys, (chunk) => replicas.lookUp(chunk, "version")));
   }
 
   await awaitReplicas(context, keys, level, signal);

@@ -1,4 +1,5 @@
 // Transactions whose locks ask others to wait for longer than a recovery may take.
+import { ClientRequest } from "@dnd/replication";
 import type { SimulatedNode } from "../../cluster/node.ts";
 import { assertNoLocks } from "../../cluster/registers.ts";
 import { invariant } from "../../invariant_violation.ts";
@@ -96,6 +97,30 @@ export const PATIENCE_SCENARIOS: readonly Scenario[] = [
       release();
       invariant(isCommitted, "Others have aborted every attempt");
       await stage.expect(rival, transaction(write(x), write(y)), undefined, undefined);
+    },
+  ),
+  transactionScenario(
+    "many-keys-and-a-busy-one",
+    "finishes a transaction on many keys, although another node keeps updating one of them",
+    async ({ cluster }, { coordinator, rival }) => {
+      // Each step on all keys takes longer than a reservation lasts.
+      cluster.network.serviceDelayMs = (rpc) => (stepsOf(rpc).length > 10 ? 1.2 * SECOND_MS : 0);
+      const keys = [...Array.from({ length: 300 }, (_, index) => `many${index}`), "busy"];
+      const increments = keys.map((key) => ({ op: "increment", key }) as const);
+      const request = new ClientRequest({ timeoutMs: 60 * SECOND_MS });
+      let status: string | undefined;
+      void coordinator.replicator.coordinator.transact(increments, { request }).then(
+        () => (status = "committed"),
+        (error: Error) => (status = error.message),
+      );
+
+      while (status === undefined) {
+        const update = rival.replicator.coordinator.execute({ op: "increment", key: "busy" });
+        // The update may time out while the key is locked.
+        await Promise.allSettled([update, sleep(SETTLE_MS)]);
+      }
+      invariant(status === "committed", status);
+      cluster.network.serviceDelayMs = () => 0;
     },
   ),
 ];
