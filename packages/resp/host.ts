@@ -106,6 +106,8 @@ export type ReadDetail = "header" | "type" | "value";
 export interface ReadOptions {
   detail: ReadDetail;
   requester?: Requester | undefined;
+  /** Aborts when nobody waits for the read any more. */
+  signal?: AbortSignal | undefined;
   /** Call this with the size of the values before loading them. If it throws, reject with that. */
   beforeLoad?: ((bytes: number) => void) | undefined;
 }

@@ -219,7 +219,7 @@ function sortedSetCommand(operator: Operator, form: Form): Command {
 
   const plan = (args: Args, client: ClientState) => {
     const [count, ...rest] = form === "store" ? args.slice(1) : args;
-    const keyCount = Number(toInteger(count as Buffer));
+    const keyCount = Number(toInteger(count));
     if (keyCount < 1) {
       throw new ReplyError(`ERR at least 1 input key is needed for '${name}' command`);
     }

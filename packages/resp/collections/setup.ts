@@ -5,8 +5,8 @@
 import { startStopwatch } from "../stopwatch.ts";
 
 /**
- * One decoding, two orders and one copy of each key. Commands can cause more, for example by discarding their
- * edits, and that counts as their own work.
+ * One decoding, two orders and one copy of each key. Commands can cause more, for example by
+ * discarding their edits, and that counts as their own work.
  */
 const SETUP_STEPS_PER_KEY = 4;
 

@@ -19,7 +19,7 @@ import type { Workspace } from "./workspace.ts";
 /** What a command does to its keys. */
 export interface Step {
   keys: readonly string[];
-  /** The keys that need the permission of the command, if the others are only read. Default: all. */
+  /** The keys that need the command's permission, if the others are only read. Default: all. */
   writtenKeys?: readonly string[];
   /**
    * A `read` changes nothing, and a `write` ignores the old state. A `delete` needs that state only

@@ -119,14 +119,13 @@ async function readAll(
   signal: AbortSignal,
 ): Promise<Results> {
   const beforeLoad = (bytes: number) => {
-    signal.throwIfAborted();
     if (jobs[0]?.reserveUpTo(bytes) === false) {
       throw OUT_OF_MEMORY;
     }
   };
 
   signal.throwIfAborted();
-  const options = { detail: detailOf(jobs), requester: requesterOf(jobs), beforeLoad };
+  const options = { detail: detailOf(jobs), requester: requesterOf(jobs), signal, beforeLoad };
   const found = await keyspace.getAll(keys, options);
   signal.throwIfAborted();
   return compose(jobs, originOf(keys, found), keyspace.now()).result;

@@ -98,7 +98,10 @@ export async function runTransaction(
   });
 
   const replies = await stepReplies;
-  const otherReplies = others.some((each) => each !== undefined) ? await Promise.all(others) : [];
+  const otherReplies: (Reply | undefined)[] = [];
+  for (const other of others) {
+    otherReplies.push(other && (await other));
+  }
   if (replies === null || outcome.failures.length > 0) {
     throw new StoreFailure(outcome.failures[0], outcome);
   }

@@ -1,5 +1,5 @@
-// The synchronous part of a connection's requests: what is refused, queued or planned, and the state
-// that one request leaves for the next, such as its database, its transaction and its watched keys.
+// The synchronous part of a connection's requests: what is refused, queued or planned, and what one
+// request leaves for the next, such as its database, its transaction and its watched keys.
 import { topologyError } from "../cluster/commands.ts";
 import { Router } from "../cluster/redirect.ts";
 import { arityError, toKey } from "../commands/arguments.ts";

@@ -1,6 +1,6 @@
 import { mock } from "node:test";
 import { setTimeout } from "node:timers/promises";
-import { RequestCoordinator } from "@dnd/replication";
+import { type ClientRequest, RequestCoordinator } from "@dnd/replication";
 import { expect } from "chai";
 import { eventually, generateKeys, TEST_TIMEOUT_MS } from "../_test_utils.ts";
 import { httpAddressOf, openSocket } from "../http/_test_utils.ts";
@@ -26,10 +26,13 @@ describe("A request whose client disconnects", function () {
         return setTimeout(20, results[method]());
       });
     }
-    mock.method(RequestCoordinator.prototype, "executeAll", (runs: unknown[]) => {
-      readCount += runs.length;
-      return runs.map(() => setTimeout(20, { results: [{ status: "fulfilled" }] }));
-    });
+    const readKeys = async (_keys: unknown, { request }: { request: ClientRequest }) => {
+      while (true) {
+        readCount++;
+        await setTimeout(20, undefined, { signal: request.signal });
+      }
+    };
+    mock.method(RequestCoordinator.prototype, "readKeys", readKeys);
   });
   afterEach(() => mock.reset());
 

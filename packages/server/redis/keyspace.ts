@@ -51,6 +51,9 @@ import { LongWork } from "./long_work.ts";
 /** A transaction gets this much longer for each of its keys than an operation on one. */
 const TIMEOUT_PER_KEY_MS = 5;
 
+/** A read of more keys stops when its client has gone. That costs a timer of its own. */
+const MAX_SHORT_READ_KEYS = 250;
+
 interface KeyRead {
   key: string;
   requester: Requester | undefined;
@@ -126,7 +129,7 @@ export class ReplicatedKeyspace implements Keyspace {
 
   async getAll(
     keys: readonly string[],
-    { requester, ...options }: ReadOptions,
+    { requester, signal, ...options }: ReadOptions,
   ): Promise<FoundKey<StoredValue | ValueHeader>[]> {
     const { coordinator } = this.#context.core.replicator;
     const found = await this.#transact(
@@ -134,11 +137,12 @@ export class ReplicatedKeyspace implements Keyspace {
       classOf("read", { r: "quorum" }),
       requester,
       (request) => coordinator.readKeys(keys, { ...options, request }),
+      keys.length > MAX_SHORT_READ_KEYS ? signal : undefined,
     );
     const sizeOf = ({ current }: (typeof found)[number]) =>
       current !== undefined && "value" in current ? current.value.length : 0;
     requester?.recordValue?.(found.reduce((sum, each) => sum + sizeOf(each), 0));
-    return found as FoundKey<StoredValue | ValueHeader>[];
+    return found;
   }
 
   modifyAll<T>(
@@ -191,13 +195,15 @@ export class ReplicatedKeyspace implements Keyspace {
     requestClass: RequestClass,
     requester: Requester | undefined,
     work: (request: ClientRequest) => Promise<T>,
+    signal?: AbortSignal,
   ): Promise<T> {
     const run = (request: ClientRequest) => runOnCoordinator(request, () => work(request));
     // Whole seconds let the small transactions share their deadlines.
     const extraMs = Math.floor((keys.length * TIMEOUT_PER_KEY_MS) / 1000) * 1000;
-    return this.#start(requestClass, run, requester, DEFAULT_TIMEOUT_MS + extraMs).catch(
-      this.#report,
-    );
+    return this.#start(requestClass, run, requester, {
+      timeoutMs: DEFAULT_TIMEOUT_MS + extraMs,
+      signal,
+    }).catch(this.#report);
   }
 
   #startReads(reads: KeyRead[]): Promise<Promise<RunResult<Entry | undefined>>[]> {
@@ -234,7 +240,7 @@ export class ReplicatedKeyspace implements Keyspace {
     requestClass: RequestClass,
     work: (request: ClientRequest) => Promise<T>,
     requester?: Requester,
-    timeoutMs?: number,
+    { timeoutMs, signal }: { timeoutMs?: number; signal?: AbortSignal | undefined } = {},
   ): Promise<T> {
     const { admission, core } = this.#context;
     core.replicator.recordProgress();
@@ -244,6 +250,7 @@ export class ReplicatedKeyspace implements Keyspace {
       receivedAt: requester?.receivedAt,
       trace: requester,
       timeoutMs,
+      signal,
     });
     return admission.run(request, () => work(request), { requestClass });
   }

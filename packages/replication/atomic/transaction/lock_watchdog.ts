@@ -24,7 +24,7 @@ const LOAD_RETRY_DELAY_MS = 5_000;
  */
 const MAX_LOCK_AGE_MS = 1_000;
 
-/** A transaction on thousands of keys needs longer, and watching each of them would slow it down. */
+/** A transaction on thousands of keys needs longer, and watching them all would slow it down. */
 const MAX_AGE_PER_LOCK_MS = 0.5;
 
 /**
