@@ -26,7 +26,8 @@ export class Clients {
   readonly #cluster: SimulatedCluster;
   readonly #races = Array.from(
     { length: RACE_COUNT },
-    (_, index) => new Race({ prefix: `race${index}`, keyCounts: [1, 2, 3] }),
+    (_, index) =>
+      new Race({ prefix: `race${index}`, keyCounts: [1, 2, 3], clockErrorMs: Infinity }),
   );
   readonly #locks = Array.from({ length: LOCK_COUNT }, (_, index) => ({
     key: `lock/${index}`,

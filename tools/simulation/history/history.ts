@@ -18,6 +18,13 @@ import { isWrite, type Operation } from "./specification.ts";
 /** An operation that a client can repeat. */
 export type Write = Exclude<Operation, { kind: "read" | "modify" | "check" }>;
 
+export interface HistoryOptions {
+  /** Returns the level of each operation, or undefined for the default. Default: `quorum`. */
+  chooseLevel?: () => "quorum" | undefined;
+  /** How far two clocks may be apart, and so how early a value may expire. Default: 0. */
+  clockErrorMs?: number | undefined;
+}
+
 /**
  * Sends operations and transactions on a few keys, which start out absent, and records their
  * outcomes. A degraded read is left out, and a degraded write counts like one that has timed out,
@@ -28,15 +35,16 @@ export class History {
   /** For each key, the version in the latest response that had one. */
   readonly lastVersions: Map<string, string> = new Map();
   readonly #chooseLevel: () => "quorum" | undefined;
+  readonly #clockErrorMs: number;
   readonly #calls: Call[] = [];
   #eventCount = 0;
 
-  /** @param chooseLevel returns the level of each operation, or undefined for the default */
   constructor(
     keys: readonly [string, ...string[]],
-    chooseLevel: () => "quorum" | undefined = () => "quorum",
+    { chooseLevel = () => "quorum", clockErrorMs = 0 }: HistoryOptions = {},
   ) {
     this.#chooseLevel = chooseLevel;
+    this.#clockErrorMs = clockErrorMs;
     this.keys = keys;
   }
 
@@ -86,7 +94,12 @@ export class History {
 
     // The client does not tell whether an answer is degraded, which an unconditional write can be.
     const isTransaction = operation.kind === "transaction";
-    const w = isTransaction || kindOf(write) === "update" ? this.#chooseLevel() : "quorum";
+    const isUnconditional = !isTransaction && kindOf(write) !== "update";
+    const w = isUnconditional ? "quorum" : this.#chooseLevel();
+    if (isUnconditional) {
+      // Its TTL counts from the timestamp of the client, whose clock may be wrong.
+      call.startedAt = undefined;
+    }
     const [response] = await Promise.allSettled([
       isTransaction
         ? client.transact(requests, { w, timeoutMs })
@@ -122,12 +135,14 @@ export class History {
 
     const status = operationsOf(operation).some(isWrite) ? "unknown" : "not-applied";
     const call: Call = { operation, outcome: { status }, start: this.#eventCount++, end: Infinity };
+    call.startedAt = Date.now();
     this.#calls.push(call);
     return call;
   }
 
   #end(call: Call, response: PromiseSettledResult<unknown>, isRepeated: boolean): Outcome {
     call.end = this.#eventCount++;
+    call.endedAt = Date.now() + this.#clockErrorMs;
     if (response.status === "rejected") {
       call.outcome = outcomeOfError(response.reason) ?? call.outcome;
       return call.outcome;

@@ -9,8 +9,8 @@
 // - A degraded write is such a call. Moreover, an update or a transaction that was already running
 //   when the write took effect may have missed it, even if a read has returned it. If it changes
 //   the key, it discards the write.
-// - The moment at which a value expires is not linearizable, so any call may find a value with a
-//   TTL absent.
+// - The moment at which a value expires is not linearizable. Any call may find the value absent,
+//   but only if it ends at least a TTL after the write began.
 import {
   ABSENT,
   apply,
@@ -40,6 +40,9 @@ export interface Call {
   /** Positions in one sequence of all beginnings and ends. */
   start: number;
   end: number;
+  /** Bounds of what the clocks have shown during the call, in milliseconds. Default: none. */
+  startedAt?: number;
+  endedAt?: number;
   /** Whether the call has named no level. Default: false. */
   mayDegrade?: boolean;
 }
@@ -121,7 +124,10 @@ function keyStatesAfter(before: KeyState, key: string, call: Call, now: number):
   const writes = outcome.status === "refused" ? [] : operationsOf(operation).filter(isWrite);
   const missed = overwritten.filter(({ until }) => writes.length > 0 && start < until);
 
-  return [current, ...missed.map(({ state }) => state)].flatMap(viewsOf).flatMap((view) => {
+  const states = [current, ...missed.map(({ state }) => state)];
+  const views = states.flatMap((state) => viewsOf(state, call));
+
+  return views.flatMap((view) => {
     const next = run(view, key, call);
     if (next === undefined) {
       return [];
@@ -135,12 +141,16 @@ function keyStatesAfter(before: KeyState, key: string, call: Call, now: number):
 }
 
 /** Returns the ways in which a call can find a state. */
-function viewsOf(state: State): State[] {
-  return state.hasTtl ? [state, { ...state, value: undefined, hasTtl: false }] : [state];
+function viewsOf(state: State, { outcome, endedAt = Infinity }: Call): State[] {
+  const { expiresAt } = state;
+  const mayHaveExpired =
+    expiresAt !== undefined && (outcome.status === "unknown" || expiresAt <= endedAt);
+  return mayHaveExpired ? [state, { ...state, value: undefined, expiresAt: undefined }] : [state];
 }
 
 /** Returns a key's state after a call, or undefined if that state contradicts the outcome. */
-function run(before: State, key: string, { operation, outcome }: Call): State | undefined {
+function run(before: State, key: string, call: Call): State | undefined {
+  const { operation, outcome, startedAt = 0 } = call;
   const refusedIndex = outcome.status === "refused" ? (outcome.index ?? 0) : Infinity;
   const results = outcome.status === "ok" ? (outcome.results ?? [outcome]) : [];
   let state: State | undefined = before;
@@ -148,7 +158,7 @@ function run(before: State, key: string, { operation, outcome }: Call): State | 
   for (const [index, each] of operationsOf(operation).entries()) {
     if (state !== undefined && keyOf(each) === key && index <= refusedIndex) {
       const isExpected: boolean = isRefused(state, each) === (index === refusedIndex);
-      state = isExpected ? apply(state, each, results[index]) : undefined;
+      state = isExpected ? apply(state, each, { result: results[index], startedAt }) : undefined;
     }
   }
   return state !== undefined && outcome.status === "refused" ? before : state;

@@ -70,6 +70,18 @@ describe("isLinearizable", () => {
     expect(sequential([INCREMENT, ok(1, "a")], [take, ABSENT])).to.equal(false);
   });
 
+  it("lets a value expire only once its TTL has passed since the write began", () => {
+    const lease: Operation = { kind: "write", value: 1, ttlMs: 50 };
+    const check = (operation: Operation, outcome: Outcome, endedAt: number) =>
+      isLinearizable([
+        { operation: lease, outcome: ok(1, "a"), start: 0, end: 1, startedAt: 100, endedAt: 120 },
+        { operation, outcome, start: 2, end: 3, startedAt: 130, endedAt },
+      ]);
+
+    expect([149, 150].map((time) => check(READ, ABSENT, time))).to.deep.equal([false, true]);
+    expect([149, 150].map((time) => check(CREATE, ok(1, "b"), time))).to.deep.equal([false, true]);
+  });
+
   it("takes `not-applied` literally", () => {
     expect(sequential([INCREMENT, { status: "not-applied" }], [READ, ok(1, "a")])).to.equal(false);
   });

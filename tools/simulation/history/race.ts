@@ -1,7 +1,7 @@
 import type { SimulatedNode } from "../cluster/node.ts";
 import { chance, pick, randomInt } from "../prng.ts";
 import { HOUR_MS, SECOND_MS } from "../virtual_time.ts";
-import { History, type Write } from "./history.ts";
+import { History, type HistoryOptions, type Write } from "./history.ts";
 import { operationsOf, type Outcome, type Transaction } from "./linearizability.ts";
 import type { RepeatingClient } from "./repeating_client.ts";
 import { isWrite, type Operation } from "./specification.ts";
@@ -15,7 +15,7 @@ const MAX_OPERATIONS_PER_TRANSACTION = 4;
 /** Values expire during a transaction, between two calls, or while a node is away. */
 const TTLS_MS = [50, 300, 2 * SECOND_MS, HOUR_MS];
 
-interface RaceOptions {
+interface RaceOptions extends Pick<HistoryOptions, "clockErrorMs"> {
   /** Default: `race`. */
   prefix?: string;
   /**
@@ -29,13 +29,15 @@ interface RaceOptions {
 export class Race {
   readonly #prefix: string;
   readonly #keyCounts: readonly number[] | undefined;
+  readonly #options: HistoryOptions;
   readonly #histories: History[] = [];
   readonly #clients = new Set<RepeatingClient>();
   #current: History;
 
-  constructor({ prefix = "race", keyCounts }: RaceOptions = {}) {
+  constructor({ prefix = "race", keyCounts, clockErrorMs }: RaceOptions = {}) {
     this.#prefix = prefix;
     this.#keyCounts = keyCounts;
+    this.#options = { chooseLevel: randomLevel, clockErrorMs };
     this.#current = this.#addHistory();
   }
 
@@ -78,7 +80,7 @@ export class Race {
     const count = this.#keyCounts === undefined ? 1 : pick(this.#keyCounts);
     const others = Array.from({ length: count - 1 }, (_, index) => `${first}/${index}`);
 
-    const history = new History([first, ...others], randomLevel);
+    const history = new History([first, ...others], this.#options);
     this.#histories.push(history);
     return history;
   }
@@ -167,7 +169,7 @@ function randomCheck(history: History, key: string): Operation {
     : { kind: "check", key, ifNoneMatch: "*" };
 }
 
-/** Few values get a TTL, because the checker accepts it if a call finds such a value absent. */
+/** Few values get a TTL, because the checker accepts an expired value as present or absent. */
 function withRandomTtl(operation: Operation): Operation {
   const isPut = operation.kind === "write" && operation.value !== undefined;
   const takesTtl = isPut || operation.kind === "increment" || operation.kind === "touch";

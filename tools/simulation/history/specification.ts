@@ -36,14 +36,15 @@ export interface State {
   version: string;
   /** Whether a call that returned no version has replaced that version since. */
   isVersionHidden: boolean;
-  hasTtl: boolean;
+  /** The earliest time at which the value may expire, or undefined if it has no TTL. */
+  expiresAt: number | undefined;
 }
 
 export const ABSENT: State = {
   value: undefined,
   version: "",
   isVersionHidden: false,
-  hasTtl: false,
+  expiresAt: undefined,
 };
 
 /** Whether a precondition fails, or a touch finds no value. */
@@ -68,14 +69,15 @@ export function isWrite(operation: Operation): boolean {
  * have this result.
  *
  * @param result undefined if the client has not seen it
+ * @param startedAt the earliest time from which the operation's TTL may count
  */
 export function apply(
   state: State,
   operation: Operation,
-  result: Result | undefined,
+  { result, startedAt }: { result: Result | undefined; startedAt: number },
 ): State | undefined {
   const next = isWrite(operation)
-    ? { ...state, ...contentAfter(state, operation), isVersionHidden: true }
+    ? { ...state, ...contentAfter(state, operation, startedAt), isVersionHidden: true }
     : state;
   if (result === undefined || operation.kind === "check") {
     return next;
@@ -95,18 +97,23 @@ export function apply(
   return isExpected ? { ...next, version, isVersionHidden: false } : undefined;
 }
 
-function contentAfter(state: State, operation: Operation): Pick<State, "value" | "hasTtl"> {
+function contentAfter(
+  state: State,
+  operation: Operation,
+  startedAt: number,
+): Pick<State, "value" | "expiresAt"> {
   const { value } = state;
-  const hasTtl = "ttlMs" in operation && operation.ttlMs !== undefined;
+  const ttlMs = "ttlMs" in operation ? operation.ttlMs : undefined;
+  const expiresAt = ttlMs === undefined ? undefined : startedAt + ttlMs;
 
   if (operation.kind === "increment") {
     return value === undefined
-      ? { value: operation.by, hasTtl }
-      : { value: value + operation.by, hasTtl: state.hasTtl };
+      ? { value: operation.by, expiresAt }
+      : { value: value + operation.by, expiresAt: state.expiresAt };
   }
   if (operation.kind === "modify") {
     const { effect } = operation;
-    return { value: typeof effect === "object" ? (value ?? 0) + effect.add : undefined, hasTtl };
+    return { value: typeof effect === "object" ? (value ?? 0) + effect.add : undefined, expiresAt };
   }
-  return { value: operation.kind === "write" ? operation.value : value, hasTtl };
+  return { value: operation.kind === "write" ? operation.value : value, expiresAt };
 }

@@ -26,8 +26,8 @@ interface DiskLoss {
 
 /** Records what clients were told during a run, and verifies the final state against it. */
 export class Checker {
-  /** The quorum operations whose histories must be linearizable. */
-  readonly race: Race = new Race({ keyCounts: [1, 2, 2, 3] });
+  /** The quorum operations whose histories must be linearizable. A clock may be years off. */
+  readonly race: Race = new Race({ keyCounts: [1, 2, 2, 3], clockErrorMs: Infinity });
   readonly outageCounters: OutageCounters;
   readonly #cluster: SimulatedCluster;
   /** The newest entry or tombstone of each key that a quorum has acknowledged. */
