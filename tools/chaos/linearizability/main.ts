@@ -4,6 +4,7 @@
 // It takes --nodes <count>, --rounds <count>, --faults <names> and --mutant <part of a name>.
 // The operations are plain HTTP requests and calls of @dnd/client. With --redis-cluster, they all
 // go to the Redis Cluster port instead, and there are no transactions.
+// --skip-recovery checks only the history, for a machine that is too busy to judge latencies.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
@@ -25,10 +26,11 @@ import { mutantExecArgv } from "../mutant.ts";
 import { prepareRecoveryCheck, type Recovery } from "../recovery/check.ts";
 import { FAULTS_UNDER_LOAD, type FaultUnderLoad } from "../recovery/faults.ts";
 import { Load } from "../recovery/load.ts";
+import { ALL_STREAMS } from "../recovery/streams.ts";
 import { History } from "./history.ts";
 import { checkHistory, isGoInstalled, prepareChecker } from "./porcupine.ts";
 import { sendToClusterPort, waitForClusterPorts } from "./redis_requests.ts";
-import { report } from "./report.ts";
+import { report, reportHistory } from "./report.ts";
 import { sendOverHttp } from "./requests.ts";
 import { Workload } from "./workload.ts";
 
@@ -44,6 +46,7 @@ interface Options {
   faults: readonly FaultUnderLoad[];
   execArgv: string[];
   redisCluster: boolean;
+  skipsRecovery: boolean;
 }
 
 function parseOptions(): Options {
@@ -54,6 +57,7 @@ function parseOptions(): Options {
       faults: { type: "string" },
       mutant: { type: "string" },
       "redis-cluster": { type: "boolean", default: false },
+      "skip-recovery": { type: "boolean", default: false },
     },
   });
 
@@ -63,6 +67,7 @@ function parseOptions(): Options {
     faults: select(FAULTS_UNDER_LOAD, values.faults),
     execArgv: values.mutant === undefined ? [] : mutantExecArgv(values.mutant),
     redisCluster: values["redis-cluster"],
+    skipsRecovery: values["skip-recovery"],
   };
 }
 
@@ -103,9 +108,11 @@ async function skewClocks({ nodes }: Cluster): Promise<void> {
 async function record(
   cluster: Cluster,
   options: Options & { history: History },
-): Promise<Recovery> {
-  await using load = new Load(cluster);
-  const checkRecovery = await prepareRecoveryCheck(cluster, load);
+): Promise<Recovery | undefined> {
+  const { skipsRecovery, faults } = options;
+  const needsLoad = !skipsRecovery || faults.some(({ name }) => name === "surge");
+  await using load = new Load(cluster, needsLoad ? ALL_STREAMS : []);
+  const checkRecovery = skipsRecovery ? undefined : await prepareRecoveryCheck(cluster, load);
 
   await using workload = new Workload(cluster, options.history, {
     usesClient: !options.redisCluster,
@@ -120,7 +127,7 @@ async function record(
   });
 
   await Promise.all(cluster.nodes.map((node) => node.stepClock(0)));
-  return await checkRecovery();
+  return await checkRecovery?.();
 }
 
 async function main(): Promise<number> {
@@ -143,7 +150,7 @@ async function main(): Promise<number> {
   const historyFile = join(logDirectory, "history.ndjson");
   const history = new History(options.redisCluster ? sendToClusterPort : sendOverHttp);
 
-  let recovery: Recovery;
+  let recovery: Recovery | undefined;
   try {
     const { nodeCount, execArgv, redisCluster } = options;
     const clusterOptions = {
@@ -160,7 +167,10 @@ async function main(): Promise<number> {
     writeFileSync(historyFile, history.toNdjson());
   }
 
-  return report(history.operations, checkHistory(historyFile), recovery);
+  const verdict = checkHistory(historyFile);
+  return recovery === undefined
+    ? reportHistory(history.operations, verdict)
+    : report(history.operations, verdict, recovery);
 }
 
 await runProgram(main);
