@@ -281,11 +281,11 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "",
     caughtBy: "write-during-create-slow-writer",
   },
-  "consensus: a create does not wait for a second clock": {
+  "consensus: an update does not wait for a second clock": {
     file: "replication/atomic/update.ts",
     original: "await awaitSecondClock(context, signal);",
     replacement: "",
-    caughtBy: "write-during-create-fast-proposer",
+    caughtBy: "expiry-by-fast-proposer",
   },
 
   // Acceptors

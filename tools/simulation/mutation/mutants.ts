@@ -22,7 +22,9 @@ import { QUORUM_MUTANTS } from "./quorum_mutants.ts";
 import { READ_MUTANTS } from "./read_mutants.ts";
 import { REPEAT_MUTANTS } from "./repeat_mutants.ts";
 import { STORAGE_MUTANTS } from "./storage_mutants.ts";
-import { TRANSACTION_MUTANTS } from "./transaction_mutants.ts";
+import { PROGRESS_MUTANTS } from "./transactions/progress_mutants.ts";
+import { PROTOCOL_MUTANTS } from "./transactions/protocol_mutants.ts";
+import { SETTLING_MUTANTS } from "./transactions/settling_mutants.ts";
 import { WATCH_MUTANTS } from "./watch_mutants.ts";
 
 /** All mutants, keyed by the faulty behaviour that they introduce. */
@@ -82,7 +84,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "store/model/entry.ts",
     original: "!supersedes(applyExpiry(incoming, clock.now()), current)",
     replacement: "false",
-    caughtBy: "seed 1",
+    caughtBy: "late-older-entry",
+  },
+  "an update's TTL ends too early": {
+    file: "replication/atomic/operations.ts",
+    original: "Math.ceil(ttlMs)",
+    replacement: "Math.ceil(ttlMs / 100)",
+    caughtBy: "transaction-race-filling-disks",
   },
   "tombstones are not replicated": {
     file: "store/storage/record_reader.ts",
@@ -497,7 +505,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   ...DEGRADED_ORDER_MUTANTS,
   ...QUORUM_MUTANTS,
   ...READ_MUTANTS,
-  ...TRANSACTION_MUTANTS,
+  ...PROTOCOL_MUTANTS,
+  ...SETTLING_MUTANTS,
+  ...PROGRESS_MUTANTS,
   ...LONG_WORK_MUTANTS,
   ...LINK_MUTANTS,
 

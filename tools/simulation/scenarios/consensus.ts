@@ -7,7 +7,6 @@ import {
   withBallot,
   withoutBallot,
 } from "@dnd/store/replica";
-import type { Rpc } from "../cluster/network.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertFitForClients } from "../cluster/registers.ts";
 import type { Operation } from "../history/specification.ts";
@@ -15,15 +14,7 @@ import { Race } from "../history/race.ts";
 import { invariant } from "../invariant_violation.ts";
 import { HOUR_MS, SECOND_MS, sleep } from "../virtual_time.ts";
 import { KEY, put, rankNodes } from "./fixtures.ts";
-import {
-  create,
-  INCREMENT,
-  interleaving,
-  READ,
-  sendPaxos,
-  type Stage,
-  STEP_MS,
-} from "./interleaving.ts";
+import { create, INCREMENT, interleaving, READ, sendPaxos, STEP_MS } from "./interleaving.ts";
 import type { Scenario } from "./scenario.ts";
 
 const PUT: Operation = { kind: "write", value: 1 };
@@ -250,40 +241,6 @@ export const CONSENSUS_SCENARIOS: readonly Scenario[] = [
       },
     ),
   ),
-  ...["absent", "deleted"].map((state) =>
-    interleaving(
-      `write-during-create-${state}`,
-      `orders a create before a concurrent write that it has missed (${state} key)`,
-      async (stage, [first, , , writer]) => {
-        if (state === "deleted") {
-          await stage.call(first, { kind: "write" });
-          await sleep(STEP_MS);
-        }
-        await writeDuringCreate(stage, writer, first);
-      },
-    ),
-  ),
-  ...["slow-writer", "fast-proposer"].map((fault) =>
-    interleaving(
-      `write-during-create-${fault}`,
-      `orders a create before a concurrent write that it has missed (${fault})`,
-      async (stage, [first, , , writer, proposer]) => {
-        // The node restarts, and learns the time of only one peer, and late.
-        const { network } = stage.cluster;
-        const wrong = fault === "slow-writer" ? writer : proposer;
-        await wrong.stop();
-        wrong.clockOffsetMs = (wrong === writer ? -3 : 3) * HOUR_MS;
-        const isAsking = ({ name, from }: Rpc) => name === "GetTime" && from === wrong.id;
-        network.hold((rpc) => isAsking(rpc) && rpc.to !== first.id);
-        const releaseTime = network.hold(isAsking);
-        await wrong.start();
-        await sleep(3 * SECOND_MS);
-
-        setTimeout(releaseTime, wrong === writer ? STEP_MS / 2 : 2 * STEP_MS);
-        await writeDuringCreate(stage, writer, proposer);
-      },
-    ),
-  ),
   interleaving(
     "abandoned-command",
     "drops a command whose client has given up, and completes the rest of its batch",
@@ -367,19 +324,6 @@ export const CONSENSUS_SCENARIOS: readonly Scenario[] = [
     },
   },
 ];
-
-/** A write finds no value, and reaches the replicas only after a create has succeeded. */
-async function writeDuringCreate(
-  stage: Stage,
-  writer: SimulatedNode,
-  proposer: SimulatedNode,
-): Promise<void> {
-  const release = stage.hold("write", writer);
-  const { outcome } = await stage.begin(writer, PUT);
-  await stage.expect(proposer, create(2), 2);
-  release();
-  await outcome;
-}
 
 /** A counter whose increments must all succeed, and return the numbers from 1 without a gap. */
 class SharedCounter {

@@ -45,6 +45,7 @@ import { STARTUP_SCENARIOS } from "./startup.ts";
 import { STORAGE_SCENARIOS } from "./storage.ts";
 import { TOMBSTONE_TRANSFER_SCENARIOS } from "./tombstone_transfers.ts";
 import { TRANSACTION_SCENARIOS } from "./transactions/mod.ts";
+import { UNCHECKED_CLOCK_SCENARIOS } from "./unchecked_clocks.ts";
 import { UNREADABLE_KEY_SCENARIOS } from "./unreadable_keys.ts";
 import { UPDATE_SCENARIOS } from "./updates.ts";
 import { WATCH_SCENARIOS } from "./watches.ts";
@@ -57,6 +58,7 @@ const TOPIC_SCENARIOS: readonly Scenario[] = [
   ...UPDATE_SCENARIOS,
   ...RUN_SCENARIOS,
   ...CONSENSUS_SCENARIOS,
+  ...UNCHECKED_CLOCK_SCENARIOS,
   ...READ_ONLY_UPDATE_SCENARIOS,
   ...REGISTER_SCENARIOS,
   ...REPEAT_SCENARIOS,

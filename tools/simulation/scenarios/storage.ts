@@ -1,13 +1,26 @@
-// Corruption, and the garbage collection of tombstones.
+// The order of entries, corruption, and the garbage collection of tombstones.
 import type { Entry } from "@dnd/protocol";
+import { nextVersion } from "@dnd/store/replica";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { HOUR_MS, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertReads, assertStored } from "./assertions.ts";
-import { KEY, put, textEntry, VALUE } from "./fixtures.ts";
+import { KEY, put, sendReplicate, textEntry, VALUE } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
 export const STORAGE_SCENARIOS: readonly Scenario[] = [
+  {
+    id: "late-older-entry",
+    title: "keeps the newer of two entries, although the older one arrives last",
+    size: 1,
+    async run({ nodes }, [node]) {
+      const version = nextVersion(Date.now() - SECOND_MS);
+      await put(node, { key: KEY });
+      await sendReplicate(node, [{ ...textEntry(KEY, "older"), version }]);
+
+      assertStored(nodes, { key: KEY, value: VALUE });
+    },
+  },
   {
     // A node that detects corruption is no longer in sync, so it consults the other replicas.
     id: "corrupted-read",

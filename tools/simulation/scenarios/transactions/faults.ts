@@ -1,6 +1,9 @@
 // Transactions with full disks, wrong clocks, keys without a quorum, and random competitors.
-import { nextVersion, versionTime } from "@dnd/store/replica";
+import { decode, encodeUnchecked, type Entry, internalKey, type Proposal } from "@dnd/protocol";
+import { ClientRequest } from "@dnd/replication";
+import { nextVersion, versionTime, withBallot } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../../cluster/cluster.ts";
+import { tolerateFault } from "../../cluster/errors.ts";
 import { assertBecomesHealthy } from "../../cluster/health.ts";
 import type { SimulatedNode } from "../../cluster/node.ts";
 import { assertNoLocks, assertRegistersDisappear, registersOf } from "../../cluster/registers.ts";
@@ -9,6 +12,7 @@ import { randomClient } from "../../history/repeating_client.ts";
 import { invariant } from "../../invariant_violation.ts";
 import { chance, pick, randomInt } from "../../prng.ts";
 import { HOUR_MS, MINUTE_MS, SECOND_MS, sleep } from "../../virtual_time.ts";
+import { keysStoredOnlyOn, rankNodes } from "../fixtures.ts";
 import { sendPaxos } from "../interleaving.ts";
 import type { Scenario } from "../scenario.ts";
 import {
@@ -16,8 +20,10 @@ import {
   assertValues,
   read,
   RECOVERY_MS,
+  STEP_MS,
   transaction,
   transactionScenario,
+  TransactionStage,
   write,
 } from "./stage.ts";
 
@@ -39,6 +45,118 @@ export const FAULT_SCENARIOS: readonly Scenario[] = [
       },
     ),
   ),
+  transactionScenario(
+    "full-before-decision",
+    "aborts a transaction whose disks fill before its decision, and so keeps no key locked",
+    async (stage, { x, y, onX, coordinator, rival }) => {
+      const release = stage.hold("decide");
+      await stage.begin(coordinator, transaction(add(x), add(y)));
+      setFull(onX, true);
+      release();
+
+      await stage.finish();
+      await stage.expect(rival, add(y), 1);
+    },
+  ),
+  transactionScenario(
+    "invalid-decision",
+    "refuses a decision that no settler could commit",
+    async (stage, { x, y, onX, coordinator, rival }) => {
+      const request = transaction(add(x), add(y));
+      await stage.interrupt(coordinator, request, { step: "decide", reaching: [] });
+      const locks = (await registersOf(onX[0])).map(
+        ({ value = new Uint8Array() }) => decode("Proposal", value).lock,
+      );
+      const record = locks.find((lock) => lock !== undefined)?.record ?? "";
+
+      const version = nextVersion(Date.now());
+      const decisionOf = (entry: Entry) =>
+        encodeUnchecked("Decision", { keys: [{ key: entry.key, entry, receipts: [] }] });
+      const decisions = [
+        decisionOf({ key: x, version: "no version" }),
+        decisionOf({
+          key: internalKey("p", x),
+          version: nextVersion(Date.now() + HOUR_MS),
+          value: new Uint8Array(),
+        }),
+      ];
+      for (const decision of decisions) {
+        const ballot = nextVersion(Date.now());
+        const entry = { key: record, version: withBallot(version, ballot) };
+        const proposal: Proposal = { entry, attempts: [], decision };
+        const [vote] = await Promise.allSettled([
+          sendPaxos(onX[0], { key: record, ballot, proposal }),
+        ]);
+        invariant(vote.status === "rejected", "An acceptor has voted on an invalid decision");
+      }
+      await stage.expect(rival, add(x), 1);
+    },
+  ),
+  transactionScenario(
+    "unavailable-commit",
+    "names no other key in the errors of a transaction that cannot be committed",
+    async (stage, { x, y, onY, coordinator, rival }) => {
+      const release = stage.hold("decide");
+      const increment = (key: string) => ({ op: "increment", key }) as const;
+      const [first, second] = [x, y].map((key) => keyBeside(stage.cluster, key)) as [
+        string,
+        string,
+      ];
+      const errorOf = (call: Promise<unknown>) => call.then(() => "", String);
+      const shared = errorOf(coordinator.replicator.coordinator.execute(increment(first)));
+      coordinator.replicator.coordinator
+        .transact([first, second].map(increment))
+        .catch(tolerateFault);
+      await sleep(STEP_MS);
+      onY.forEach((node) => node.crash());
+      release();
+
+      const waiting = errorOf(rival.replicator.coordinator.execute(increment(first)));
+      for (const message of await Promise.all([shared, waiting])) {
+        invariant(message !== "" && !message.includes(second), `An update has got "${message}"`);
+      }
+      await stage.cluster.startAll();
+      await stage.finish(15 * SECOND_MS);
+    },
+  ),
+  transactionScenario(
+    "record-out-of-reach",
+    "answers a read of a pending key as degraded, or at once at `one`, if it cannot be settled",
+    async (stage, { x, y, onX, onY, coordinator, rival }) => {
+      const request = transaction(add(x), add(y));
+      await stage.interrupt(coordinator, request, { step: "write", reaching: onY });
+      onX.forEach((node) => node.crash());
+
+      for (const r of ["one", undefined] as const) {
+        const request = new ClientRequest();
+        const entry = await rival.replicator.coordinator.execute(
+          { op: "get", key: y },
+          { r, request },
+        );
+        invariant(entry !== undefined, "The read has missed the committed value");
+        invariant(request.isDegraded === (r === undefined), `isDegraded is wrong at ${r}`);
+      }
+      await stage.cluster.startAll();
+      await stage.finish(15 * SECOND_MS);
+    },
+  ),
+  {
+    id: "transaction-after-degraded-write",
+    title: "keeps a transaction whole when an earlier degraded write of one key arrives",
+    size: 3,
+    async run(cluster, [isolated, coordinator]) {
+      const stage = new TransactionStage(cluster, ["x", "y"]);
+      await stage.expect(coordinator, transaction(add("x"), add("y")), 1, 1);
+      await sleep(STEP_MS);
+      cluster.network.isolate([isolated]);
+      await isolated.replicator.coordinator.execute({ op: "delete", key: "x" });
+      await stage.expect(coordinator, transaction(add("x"), add("y")), 2, 2);
+
+      cluster.network.heal();
+      await assertBecomesHealthy(cluster.nodes);
+      await stage.verify(isolated);
+    },
+  },
   transactionScenario(
     "full-after-decision",
     "commits a transaction once the disks that filled after its decision have space",
@@ -190,6 +308,11 @@ function raceScenario(
       await assertRegistersDisappear(cluster);
     },
   };
+}
+
+/** Returns another key with the same replicas, which is in no history. */
+function keyBeside(cluster: SimulatedCluster, key: string): string {
+  return keysStoredOnlyOn(cluster, rankNodes(cluster, key).slice(0, 3))[0] as string;
 }
 
 function setFull(nodes: readonly SimulatedNode[], isFull: boolean): void {

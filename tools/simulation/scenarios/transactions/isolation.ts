@@ -1,6 +1,4 @@
 // A transaction against the reads, unconditional writes and updates of its keys.
-import { Gate } from "../long_work.ts";
-import type { SimulatedNode } from "../../cluster/node.ts";
 import type { Operation } from "../../history/specification.ts";
 import { invariant } from "../../invariant_violation.ts";
 import { sleep } from "../../virtual_time.ts";
@@ -14,9 +12,6 @@ import {
   transactionScenario,
   write,
 } from "./stage.ts";
-
-/** A round of Paxos that changes nothing. */
-const peek = (key: string): Operation => ({ kind: "modify", key, effect: "none" });
 
 /** Each hides a key's lock from all but one replica, which must report it. */
 const PENDING_SCENARIOS = ["remote", "local"].flatMap((where) =>
@@ -45,32 +40,6 @@ const PENDING_SCENARIOS = ["remote", "local"].flatMap((where) =>
 
 export const ISOLATION_SCENARIOS: readonly Scenario[] = [
   ...PENDING_SCENARIOS,
-  {
-    ...transactionScenario(
-      "lock-during-read",
-      "reports a lock that has arrived while a replica was reading the key",
-      async (stage, { x, y, onX: [reader, unlocked, away], coordinator, rival }) => {
-        stage.holdAntiEntropy();
-        stage.hold("lock", { to: [unlocked] });
-        stage.hold("read", { to: [away] });
-        const release = stage.hold("read", { to: [unlocked] });
-        const localRead = pauseBefore("read", reader, x);
-        const { outcome } = await stage.begin(reader, read(x));
-        invariant(localRead.isReached, "No read was paused");
-        const reaching = [reader, unlocked];
-        await stage.interrupt(coordinator, transaction(add(x), add(y)), {
-          step: "write",
-          reaching,
-        });
-
-        localRead.open();
-        release();
-        assertValues(await outcome, [1]);
-        await stage.expect(rival, read(y), 1);
-      },
-    ),
-    cacheBytes: 0,
-  },
   transactionScenario(
     "slow-commit",
     "shows no key of a transaction before all of them are committed",
@@ -178,34 +147,6 @@ export const ISOLATION_SCENARIOS: readonly Scenario[] = [
       assertValues(await outcome, [2]);
     },
   ),
-  ...[false, true].map((isPaused) =>
-    transactionScenario(
-      isPaused ? "lock-during-vote" : "lock-between-votes",
-      "does not let a round report a write before the transaction that has missed it, " +
-        (isPaused ? "if the lock arrives during a vote" : "if the lock arrives between two votes"),
-      async (stage, { x, y, onX: [early, late, away], onY: [writer], coordinator, rival }) => {
-        stage.holdAntiEntropy();
-        const vote = isPaused ? pauseBefore("readAll", early, x) : undefined;
-        const resumeAway = stage.hold("prepare", { from: [rival], to: [away] });
-        const prepare = stage.hold("prepare", { from: [rival], to: [late] });
-        const { outcome } = await stage.begin(rival, peek(x));
-        invariant(vote?.isReached ?? true, "No vote was paused");
-
-        stage.hold("prepare", { from: [coordinator], to: [late] });
-        stage.hold("lock", { to: [late] });
-        stage.hold("write", { from: [coordinator] });
-        await stage.begin(coordinator, transaction(read(x), add(y)));
-        const reaching = isPaused ? [early, late] : [late];
-        await stage.interrupt(writer, write(x, 5), { step: "write", reaching });
-
-        vote?.open();
-        prepare();
-        assertValues(await outcome, [5]);
-        resumeAway();
-        await stage.expect(rival, read(y), 1);
-      },
-    ),
-  ),
   transactionScenario(
     "refusal-after-abort",
     "does not refuse a transaction by what it has read under a lock that it has lost",
@@ -252,23 +193,3 @@ export const ISOLATION_SCENARIOS: readonly Scenario[] = [
     },
   ),
 ];
-
-/** Pauses a replica before it next reads a key's entry. A vote has read the proposal by then. */
-function pauseBefore(
-  method: "read" | "readAll",
-  { map: { reader } }: SimulatedNode,
-  key: string,
-): Gate {
-  const original = reader[method].bind(reader) as (...args: unknown[]) => Promise<unknown>;
-  const gate = new Gate();
-
-  Object.assign(reader, {
-    async [method](keys: string | string[], form: string, ...rest: unknown[]) {
-      if (!gate.isReached && [keys].flat().includes(key) && form === "entry") {
-        await gate.pass();
-      }
-      return original(keys, form, ...rest);
-    },
-  });
-  return gate;
-}

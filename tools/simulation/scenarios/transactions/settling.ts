@@ -1,10 +1,7 @@
 // Who ends a transaction if its coordinator is slow or dead, and that it takes effect only once.
-import { decode, isRecordKey, ownerOf, type PaxosMessage } from "@dnd/protocol";
 import { nextVersion } from "@dnd/store/replica";
 import { tolerateFault } from "../../cluster/errors.ts";
-import { passHours } from "../../cluster/hours.ts";
 import type { SimulatedNode } from "../../cluster/node.ts";
-import { assertRegistersDisappear, expireRegisters, registersOf } from "../../cluster/registers.ts";
 import type { Transaction } from "../../history/linearizability.ts";
 import { idempotencyKeyAt } from "../../history/repeating_client.ts";
 import { toRequest } from "../../history/requests.ts";
@@ -16,7 +13,6 @@ import {
   add,
   assertValues,
   read,
-  RECOVERY_MS,
   SETTLE_MS,
   STEP_MS,
   stepsOf,
@@ -126,75 +122,30 @@ export const SETTLING_SCENARIOS: readonly Scenario[] = [
     },
   ),
   transactionScenario(
-    "aborted-decision-returns",
-    "does not commit a decision that returns after its abort has been swept",
-    async (stage, { x, y, onX: [holder, second], coordinator, rival }) => {
-      const resumeRepair = stage.holdAntiEntropy();
-      const request = transaction(add(x), add(y));
-      await stage.interrupt(coordinator, request, { step: "decide", reaching: [holder] });
-      holder.crash();
-      resumeRepair();
-      await stage.expect(rival, add(x), 1);
-      await sleep(RECOVERY_MS);
-      await expireRegisters(stage.cluster);
-      const kept = await registersOf(second);
-      invariant(!kept.some(({ key }) => isRecordKey(ownerOf(key))), "The abort has not been swept");
+    "ended-without-unlock",
+    "replaces the lock of a transaction that has ended, although its other key is unavailable",
+    async (stage, { x, y, onY, coordinator, rival }) => {
+      stage.hold("unlock", { from: [coordinator] });
+      await stage.expect(coordinator, transaction(add(x), add(y)), 1, 1);
+      await sleep(STEP_MS);
+      const resume = stage.hold("write", { to: onY });
 
-      stage.holdAntiEntropy();
-      stage.hold("end", { to: [holder] });
-      stage.hold("decide", { to: [holder] });
-      stage.hold("read", { from: [holder] });
-      await stage.cluster.startAll();
-      await sleep(10 * SECOND_MS);
-      await stage.finish(15 * SECOND_MS);
-      await assertRegistersDisappear(stage.cluster);
-      await stage.expect(rival, read(y), undefined);
+      await stage.expect(rival, add(x), 2);
+      resume();
     },
   ),
   transactionScenario(
-    "decision-after-purge",
-    "does not store a decision that arrives after the tombstone of its abort has been purged",
-    async (stage, { x, y, onX, coordinator, rival }) => {
-      const { cluster } = stage;
-      let decision: Uint8Array = new Uint8Array();
-      cluster.network.shouldDrop = (rpc) => {
-        const isDecision = rpc.from === coordinator.id && stepsOf(rpc).includes("decide");
-        decision = isDecision ? rpc.body : decision;
-        return isDecision;
-      };
-      await stage.interrupt(coordinator, transaction(add(x), add(y)), {
-        step: "write",
-        reaching: [],
-      });
-      cluster.network.heal();
-      await coordinator.start();
-      await stage.expect(rival, add(x), 1);
-      await sleep(RECOVERY_MS);
-      await passHours(4);
-      invariant(!onX.some(({ disk }) => disk.keys.some(isRecordKey)), "The record is not purged");
-
-      const message = decode("PaxosRequest", decision).messages[0] as PaxosMessage;
-      await Promise.all(onX.map((node) => sendPaxos(node, message)));
-      await assertRegistersDisappear(cluster);
-      await stage.expect(rival, read(y), undefined);
-    },
-  ),
-  transactionScenario(
-    "old-lock",
-    "does not sweep a lock whose record has been out of reach",
+    "late-unlock",
+    "keeps a proposal that has replaced a lock, when the unlock arrives after it",
     async (stage, { x, y, coordinator, rival }) => {
-      const others = stage.cluster.nodes.filter((node) => node !== rival);
-      stage.hold("settle", { from: others });
-      await stage.interrupt(coordinator, transaction(add(x), add(y)), {
-        step: "write",
-        reaching: [],
-      });
-      await expireRegisters(stage.cluster);
+      const unlock = stage.hold("unlock", { from: [coordinator] });
+      await stage.expect(coordinator, transaction(add(x), add(y)), 1, 1);
+      stage.hold("write", { from: [rival] });
+      await stage.begin(rival, add(x), SETTLE_MS);
+      unlock();
+      await sleep(STEP_MS);
 
-      await stage.expect(rival, add(y), 2);
-      await coordinator.start();
-      await stage.finish(15 * SECOND_MS);
-      await assertRegistersDisappear(stage.cluster);
+      await stage.expect(coordinator, add(x), 3);
     },
   ),
   transactionScenario(

@@ -25,7 +25,7 @@ export const RECOVERY_MS: number = 2 * SECOND_MS;
  * The kinds of messages. On a key, an `accept` is that of an update. On a record, `settle` is a
  * Prepare, `decide` an Accept, and `end` the tombstone.
  */
-type Step =
+export type Step =
   "read" | "prepare" | "accept" | "lock" | "settle" | "decide" | "write" | "unlock" | "end";
 
 type Replicas = readonly [SimulatedNode, SimulatedNode, SimulatedNode];

@@ -1,7 +1,7 @@
-import type { Mutant } from "./mutant.ts";
+import type { Mutant } from "../mutant.ts";
 
-/** Bugs in transactions across keys. */
-export const TRANSACTION_MUTANTS: Readonly<Record<string, Mutant>> = {
+/** Bugs in the steps of a transaction, and in the requests that meet its locks. */
+export const PROTOCOL_MUTANTS: Readonly<Record<string, Mutant>> = {
   // Pending keys
   "transactions: a remote read reports no lock": {
     file: "replication/replica/read.ts",
@@ -15,13 +15,52 @@ export const TRANSACTION_MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "return { record:",
     caughtBy: "transaction-local-read",
   },
-  "transactions: a read looks for a lock before the entry": {
+  "transactions: a local read looks for a lock before the entry": {
     file: "replication/replica/local_replica.ts",
     original:
       "const record = cached === undefined ? await map.reader.read(key, form, signal) : cached.record; const pending = locks.mayHave(key)",
     replacement:
       "const isLocked = locks.mayHave(key); const record = cached === undefined ? await map.reader.read(key, form, signal) : cached.record; const pending = isLocked",
-    caughtBy: "transaction-lock-during-read",
+    caughtBy: "transaction-lock-during-local-read",
+  },
+  "transactions: a remote read looks for a lock before the entry": {
+    file: "replication/replica/read.ts",
+    original: "const { keys, headerKeys, lookups } = request;",
+    replacement: `const { keys, headerKeys, lookups } = request;
+      const table = context.locks;
+      const before = new Map(table.held);
+      const findPending = table.findPending.bind(table);
+      const early = { mayHave: (key) => before.has(key), findPending };
+      context = Object.create(context, { locks: { value: early } });`,
+    caughtBy: "transaction-lock-during-remote-read",
+  },
+  "transactions: a remote write looks for a lock before it stores the entry": {
+    file: "replication/replica/write.ts",
+    original: "const entries = update?.entries ?? [];",
+    replacement: `const entries = update?.entries ?? [];
+      const table = context.locks;
+      const before = new Map(table.held);
+      const findPending = table.findPending.bind(table);
+      const early = { mayHave: (key) => before.has(key), findPending };
+      context = Object.create(context, { locks: { value: early } });`,
+    caughtBy: "transaction-lock-during-remote-write",
+  },
+  "transactions: a local write looks for a lock before it stores the entry": {
+    file: "replication/replica/local_replica.ts",
+    original:
+      'await mergeReplicated(this.#context, [entry], "write"); const { key } = entry; const pending = locks.mayHave(key)',
+    replacement: `const { key } = entry;
+      const isLocked = locks.mayHave(key);
+      await mergeReplicated(this.#context, [entry], "write");
+      const pending = isLocked`,
+    caughtBy: "transaction-lock-during-local-write",
+  },
+  "transactions: a vote reads the entry before its lock is stored": {
+    file: "replication/replica/acceptor.ts",
+    original: "await map.merge(admitted.map(toRegister), mergeOptions);",
+    replacement: `const stored = map.merge(admitted.map(toRegister), mergeOptions);
+      if (!admitted.some(({ proposal }) => proposal?.lock)) await stored;`,
+    caughtBy: "transaction-write-during-lock",
   },
   "transactions: a remote write reports no lock": {
     file: "replication/replica/write.ts",
@@ -151,6 +190,18 @@ export const TRANSACTION_MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "",
     caughtBy: "transaction-timeout-after-decision",
   },
+  "transactions: a degraded write beats a later transaction": {
+    file: "store/model/version.ts",
+    original: "compareStrings(lastStamp(a), lastStamp(b)) ||",
+    replacement: "compareStrings(a, b) ||",
+    caughtBy: "transaction-after-degraded-write",
+  },
+  "transactions: an update that changes nothing is not committed in a shared round": {
+    file: "replication/atomic/transaction/coordinator.ts",
+    original: "|| restated.has(key)",
+    replacement: "",
+    caughtBy: "transaction-refusal-in-shared-round",
+  },
   "transactions: a lock never asks for more time": {
     file: "replication/atomic/transaction/coordinator.ts",
     original: "this.#abortCount++;",
@@ -274,97 +325,5 @@ export const TRANSACTION_MUTANTS: Readonly<Record<string, Mutant>> = {
       'batch.abort(new DndError("timeout", "Timed out waiting for the transaction on a key"));',
     replacement: "batch.abort();",
     caughtBy: "transaction-timeout-behind-lock",
-  },
-
-  // Settling
-  "transactions: a settler does not probe the coordinator": {
-    file: "replication/atomic/transaction/settler.ts",
-    original: "isAbandoned || performance.now() >= forcedAt",
-    replacement: "performance.now() >= forcedAt",
-    caughtBy: "transaction-large-coordinator-crashes",
-  },
-  "transactions: a settler waits for a probe as long as for the lock": {
-    file: "replication/atomic/transaction/settler.ts",
-    original: "Math.min(silenceMs, remainingMs)",
-    replacement: "remainingMs",
-    caughtBy: "transaction-slow-coordinator-hangs",
-  },
-  "transactions: a coordinator confirms every record": {
-    file: "replication/handlers.ts",
-    original: "isRunning: settler.isRunning(record)",
-    replacement: "isRunning: true",
-    caughtBy: "transaction-slow-coordinator-restarts",
-  },
-  "transactions: a coordinator confirms no record": {
-    file: "replication/handlers.ts",
-    original: "isRunning: settler.isRunning(record)",
-    replacement: "isRunning: false",
-    caughtBy: "transaction-slow-coordinator-lives",
-  },
-  "transactions: the time for a probe does not grow": {
-    file: "replication/paxos/transaction.ts",
-    original: "silenceMs: grow(MAX_SILENCE_MS)",
-    replacement: "silenceMs: MAX_SILENCE_MS",
-    caughtBy: "transaction-large-coordinator-is-silent",
-  },
-  "transactions: a settler's ballot may be below the record's": {
-    file: "replication/atomic/transaction/settler.ts",
-    original: "ballots.exceed(ballotOfRecord(record));",
-    replacement: "",
-    caughtBy: "transaction-abort-from-ahead",
-  },
-  "transactions: a settler ignores the decision": {
-    file: "replication/paxos/transaction.ts",
-    original: "highest.accepted?.decision",
-    replacement: "undefined",
-    caughtBy: "transaction-update-meets-lock",
-  },
-  "transactions: an abort needs no Accept": {
-    file: "replication/atomic/transaction/settler.ts",
-    original: "if (await ballots.backOffIfOutbid(await replicas.poll(",
-    replacement: "if (encoded && await ballots.backOffIfOutbid(await replicas.poll(",
-    caughtBy: "transaction-competing-settlers",
-  },
-  "transactions: a settler does not commit": {
-    file: "replication/atomic/transaction/settler.ts",
-    original: "if (!hasEnded)",
-    replacement: "if (false)",
-    caughtBy: "transaction-update-meets-lock",
-  },
-  "transactions: a settler commits the tombstone first": {
-    file: "replication/atomic/transaction/settler.ts",
-    original: "if (!hasEnded) {",
-    replacement: "await replicas.store([tombstoneFor(record, ballot)])[0]; if (!hasEnded) {",
-    caughtBy: "transaction-slow-settler",
-  },
-  "transactions: an abort leaves no tombstone": {
-    file: "replication/atomic/transaction/settler.ts",
-    original: "await replicas.store([tombstoneFor(record, ballot)])[0];",
-    replacement: "if (decision) await replicas.store([tombstoneFor(record, ballot)])[0];",
-    caughtBy: "transaction-aborted-decision-returns",
-  },
-  "transactions: a settler ignores the record's tombstone": {
-    file: "replication/paxos/transaction.ts",
-    original: "entry ? [ballotOf(entry.version)] : []",
-    replacement: "[]",
-    caughtBy: "transaction-aborted-decision-returns",
-  },
-  "transactions: an expired decision is stored": {
-    file: "replication/replica/acceptor.ts",
-    original: "proposal?.decision !== undefined &&",
-    replacement: "false &&",
-    caughtBy: "transaction-decision-after-purge",
-  },
-  "transactions: an old lock is swept": {
-    file: "replication/replica/register_expiry.ts",
-    original: "return lock === undefined;",
-    replacement: "return true;",
-    caughtBy: "transaction-old-lock",
-  },
-  "transactions: a replica keeps a lock until somebody meets it": {
-    file: "replication/atomic/transaction/lock_watchdog.ts",
-    original: "isDue &&",
-    replacement: "false &&",
-    caughtBy: "transaction-coordinator-dies-6",
   },
 };
