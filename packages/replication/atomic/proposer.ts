@@ -152,8 +152,9 @@ export class Proposer {
     }
 
     // 4. Commit. This supersedes all other attempts, even those with a command that is now refused.
+    // It waits for no lock: a transaction that can still be decided has finished this proposal.
     this.#proposed = [results];
-    const { acked } = await (replicas.store([entry])[0] as Promise<Acks>);
+    const { acked } = await (replicas.ignoringLocks().store([entry])[0] as Promise<Acks>);
     return { ...outcome, acked };
   }
 
