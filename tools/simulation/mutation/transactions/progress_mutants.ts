@@ -16,7 +16,7 @@ export const PROGRESS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "transactions: a coordinator leaves the record's tombstone to the sweep": {
     file: "replication/atomic/transaction/settler.ts",
-    original: "...replicas.store([tombstone])",
+    original: "() => Promise.all(replicas.store([tombstone])),",
     replacement: "",
     caughtBy: "transaction-clean-end",
   },
