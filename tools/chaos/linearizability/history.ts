@@ -28,9 +28,14 @@ export interface Operation extends Invocation, Result {
 export class History {
   readonly operations: Operation[] = [];
   readonly #send: typeof sendOverHttp;
+  readonly #sendTransaction: typeof sendTransaction;
   #transactionCount = 0;
 
-  constructor(send: typeof sendOverHttp = sendOverHttp) {
+  constructor(
+    send: typeof sendOverHttp = sendOverHttp,
+    sendTogether: typeof sendTransaction = sendTransaction,
+  ) {
+    this.#sendTransaction = sendTogether;
     this.#send = send;
   }
 
@@ -69,7 +74,7 @@ export class History {
         ? application.sendTransaction(invocations)
         : application.send(invocations);
     }
-    return isTransaction ? sendTransaction(invocations, call) : this.#send(invocations, call);
+    return isTransaction ? this.#sendTransaction(invocations, call) : this.#send(invocations, call);
   }
 }
 

@@ -3,7 +3,7 @@
 // degraded write.
 // It takes --nodes <count>, --rounds <count>, --faults <names> and --mutant <part of a name>.
 // The operations are plain HTTP requests and calls of @dnd/client. With --redis-cluster, they all
-// go to the Redis Cluster port instead, and there are no transactions.
+// go to the Redis Cluster port instead.
 // --skip-recovery checks only the history, for a machine that is too busy to judge latencies.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -30,8 +30,8 @@ import { ALL_STREAMS } from "../recovery/streams.ts";
 import { History } from "./history.ts";
 import { checkHistory, isGoInstalled, prepareChecker } from "./porcupine.ts";
 import { sendToClusterPort, waitForClusterPorts } from "./redis_requests.ts";
+import { sendRedisTransaction } from "./redis_transactions.ts";
 import { report, reportHistory } from "./report.ts";
-import { sendOverHttp } from "./requests.ts";
 import { Workload } from "./workload.ts";
 
 /** On a slow machine a fault lasts longer, so that each client still has time for many requests. */
@@ -116,7 +116,6 @@ async function record(
 
   await using workload = new Workload(cluster, options.history, {
     usesClient: !options.redisCluster,
-    usesTransactions: !options.redisCluster,
   });
   await workload.runDuring(async () => {
     await injectFaults(cluster, { ...options, workload, load });
@@ -148,7 +147,9 @@ async function main(): Promise<number> {
 
   const logDirectory = createReportDirectory("linearizability");
   const historyFile = join(logDirectory, "history.ndjson");
-  const history = new History(options.redisCluster ? sendToClusterPort : sendOverHttp);
+  const history = options.redisCluster
+    ? new History(sendToClusterPort, sendRedisTransaction)
+    : new History();
 
   let recovery: Recovery | undefined;
   try {

@@ -9,7 +9,7 @@ import type { Invocation, Result, Target } from "./requests.ts";
 const MAX_REDIRECTS = 5;
 const DAY_SECONDS = 86_400;
 const STATE_TIMEOUT_MS = 5_000;
-const NOT_APPLIED = /^(MOVED|CLUSTERDOWN|LOADING|TRYAGAIN|\w+ not applied:) /;
+const NOT_APPLIED = /^(MOVED|CLUSTERDOWN|EXECABORT|LOADING|TRYAGAIN|\w+ not applied:) /;
 
 /** Redirects lead a key to one coordinator. ASKING avoids them, so that coordinators compete. */
 const ASKING_PROBABILITY = 0.5;
@@ -19,8 +19,8 @@ const COMPARE_AND_SET = `${IF_EQUAL} return redis.call('SET', KEYS[1], ARGV[2])`
 const COMPARE_AND_DELETE = `${IF_EQUAL} return redis.call('DEL', KEYS[1])`;
 const PATCH = "redis.call('APPEND', KEYS[1], ' ' .. ARGV[1]) return redis.call('GET', KEYS[1])";
 
-type Command = [name: string, ...args: (string | number)[]];
-type Response = { reply: unknown } | { outcome: "not-applied" | "unknown"; error: string };
+export type Command = [name: string, ...args: (string | number)[]];
+export type Response = { reply: unknown } | { outcome: "not-applied" | "unknown"; error: string };
 
 /** The connections without a command in progress, by `host:port`. */
 const idleConnections = new Map<string, Redis[]>();
@@ -62,8 +62,17 @@ async function execute(invocation: Invocation, target: Target): Promise<Result> 
   }
 }
 
-/** Returns the response to the last command. */
-async function send(address: string, commands: Command[], timeoutMs: number): Promise<Response> {
+/**
+ * Returns the response to the last command.
+ *
+ * @param continuation receives that reply, and returns further commands for the same connection
+ */
+export async function send(
+  address: string,
+  commands: Command[],
+  timeoutMs: number,
+  continuation?: (reply: unknown) => Command[],
+): Promise<Response> {
   let connection: Redis;
   try {
     connection = await takeConnection(address);
@@ -71,11 +80,17 @@ async function send(address: string, commands: Command[], timeoutMs: number): Pr
     return { outcome: "not-applied", error: (error as Error).message };
   }
 
+  const sendAll = async (pipeline: Command[]) =>
+    (await Promise.all(pipeline.map((command) => connection.call(...command)))).at(-1);
   const timer = setTimeout(() => connection.stream.destroy(), timeoutMs);
   try {
-    const replies = await Promise.all(commands.map((command) => connection.call(...command)));
-    return { reply: replies.at(-1) };
+    const reply = await sendAll(commands);
+    return { reply: continuation === undefined ? reply : await sendAll(continuation(reply)) };
   } catch (error) {
+    if (continuation !== undefined) {
+      // It may still be watching keys.
+      connection.stream.destroy();
+    }
     const { message } = error as Error;
     return { outcome: NOT_APPLIED.test(message) ? "not-applied" : "unknown", error: message };
   } finally {
@@ -106,11 +121,11 @@ async function takeConnection(address: string): Promise<Redis> {
   return connection;
 }
 
-function addressOf({ url, redisClusterPort }: Target["node"]): string {
+export function addressOf({ url, redisClusterPort }: Target["node"]): string {
   return `${new URL(url).hostname}:${redisClusterPort}`;
 }
 
-function toCommand({ type, key, operand, expected }: Invocation, target: Target): Command {
+export function toCommand({ type, key, operand, expected }: Invocation, target: Target): Command {
   const value = String(operand).padEnd(target.sizeBytes ?? 0);
 
   switch (type) {
@@ -137,7 +152,7 @@ function toCommand({ type, key, operand, expected }: Invocation, target: Target)
   }
 }
 
-function toResult({ type }: Invocation, reply: unknown): Result {
+export function toResult({ type }: Invocation, reply: unknown): Result {
   if (type === "get" || type === "increment" || type === "patch") {
     const operands = (reply as string | number | null)?.toString().trim().split(" ");
     return { outcome: "ok", value: operands && sum(operands.map(Number)) };

@@ -82,7 +82,7 @@ function transactionsByKind(operations: readonly Operation[]): Map<string, Opera
   for (const steps of transactions.values()) {
     const [first] = steps as [Operation];
     const step = steps.find(({ outcome }) => outcome === "precondition-failed") ?? first;
-    const via = CLIENT_PROFILES.some(({ name }) => name === step.node) ? "client" : "HTTP";
+    const via = CLIENT_PROFILES.some(({ name }) => name === step.node) ? "client" : "plain";
     const kind = `${steps.every(isRead) ? "read-only" : "writing"} transaction, ${via}`;
     const members = kinds.get(kind) ?? [];
     members.push(step);
