@@ -8,6 +8,7 @@ import { createValue, DATABASES, sessionKey } from "../service/data_set.ts";
 import { DATA_PREFIX } from "../service/fill.ts";
 import { connect } from "../service/load.ts";
 import { MIX } from "../service/workload.ts";
+import { REDIS_CASES, type RedisCall } from "./redis_cases.ts";
 
 /** The fixed window of a typical rate limiter. */
 const LIMITER_SCRIPT = `
@@ -32,6 +33,8 @@ export interface Case {
   name: string;
   /** About how many of its requests cost as much as one PUT, so that all turns take as long. */
   requestsPerPut: number;
+  /** How many requests are in flight. Default: that of the run. */
+  concurrency?: number | undefined;
   connect: (target: Target) => Connections | Promise<Connections>;
 }
 
@@ -57,6 +60,10 @@ export const CASES: readonly Case[] = [
   },
   { name: "mix", requestsPerPut: 1, connect: (target) => overRedis(target, createMix()) },
   { name: "limiter", requestsPerPut: 0.5, connect: (target) => overRedis(target, runLimiter) },
+  ...REDIS_CASES.map(({ call, ...rest }) => ({
+    ...rest,
+    connect: (target: Target) => overRedis(target, call),
+  })),
 ];
 
 /** Sends all requests of a turn to one node. */
@@ -115,8 +122,6 @@ function incrementHotKey(client: Client): Promise<unknown> {
   return client.increment("counter/hot", { w: "quorum" });
 }
 
-type RedisCall = (send: Send, index: number) => Promise<unknown>;
-
 /** Gives each worker a connection, and spreads them over the nodes. */
 function overRedis({ nodes }: Target, call: RedisCall): Connections {
   const connections: ReturnType<typeof connect>[] = [];
@@ -124,7 +129,7 @@ function overRedis({ nodes }: Target, call: RedisCall): Connections {
     send(index, { worker }) {
       const node = inRotation(nodes, worker);
       const connection = (connections[worker] ??= connect(node, DATABASES.permanent));
-      return call((name, ...args) => connection.callBuffer(name, ...args), index);
+      return call((name, ...args) => connection.callBuffer(name, ...args), index, worker);
     },
     close: () => connections.forEach((connection) => connection.disconnect()),
   };

@@ -111,17 +111,20 @@ async function startAndFill(cluster: Cluster, keyCount: number): Promise<void> {
 
 /** Adds to the cost of each target. */
 async function measureCase(
-  { connect, requestsPerPut }: Case,
+  { connect, requestsPerPut, concurrency: ownConcurrency }: Case,
   targets: Target[],
   costs: Cost[],
-  { keyCount, concurrency, turns }: Settings,
+  settings: Settings,
 ): Promise<void> {
+  const { keyCount, turns } = settings;
+  const concurrency = ownConcurrency ?? settings.concurrency;
   const contenders = await Promise.all(
     targets.map(async (target, position): Promise<Contender> => {
       return { target, connections: await connect(target), cost: costs[position] as Cost };
     }),
   );
-  const length = requestsPerPut * (PUTS_PER_TURN.base + PUTS_PER_TURN.perWorker * concurrency);
+  const putCount = PUTS_PER_TURN.base + PUTS_PER_TURN.perWorker * concurrency;
+  const length = Math.max(requestsPerPut * putCount, concurrency);
   const alternate = async (turnCount: number, takeTurn: typeof sendAll) => {
     for (let turn = 0; turn < turnCount; turn++) {
       const sessions = Array.from({ length }, () => randomInt(keyCount));
