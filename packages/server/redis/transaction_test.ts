@@ -39,6 +39,13 @@ describe("A Redis transaction", function () {
     expect(await client.call("EXISTS", ...keysUpTo(65))).to.equal(":65");
   });
 
+  it("can write 10,000 keys with an expiry time @slow", async () => {
+    const client = (await start()).connect();
+    const sets = keysUpTo(10_000).map((key) => ["SET", key, "1", "EX", "3600"]);
+
+    expect(await runBlock(client, sets)).to.equal("*10000");
+  });
+
   for (const redisConsistency of ["quorum", "one"] as const) {
     it(`is aborted at ${redisConsistency} if a watched key expires, or is written and deleted`, async () => {
       const { connect, node } = await start({ redisConsistency });

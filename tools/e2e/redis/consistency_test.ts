@@ -8,6 +8,7 @@ import { elementsOf, RawConnection, type Reply, scanAll, textOf } from "./_test_
 
 const CONNECTIONS_PER_NODE = 2;
 const ROUNDS = 10;
+const TRANSACTION_ROUNDS = 3;
 
 describe("Redis clients of five nodes", function () {
   const { define } = useNodeProcesses(this);
@@ -31,9 +32,9 @@ describe("Redis clients of five nodes", function () {
    * Runs a race on new keys, and returns the outcome of each round. An error reply, such as a
    * timeout on a busy machine, leaves the outcome unknown, so that round is repeated.
    */
-  async function race<T>(round: (key: string) => Promise<T>): Promise<T[]> {
+  async function race<T>(round: (key: string) => Promise<T>, count = ROUNDS): Promise<T[]> {
     const outcomes: T[] = [];
-    while (outcomes.length < ROUNDS) {
+    while (outcomes.length < count) {
       outcomes.push(await eventually(() => round(randomUUID())));
     }
     return outcomes;
@@ -115,6 +116,64 @@ describe("Redis clients of five nodes", function () {
     });
 
     expect(outcomes).to.deep.equal(outcomes.map(() => 1));
+  });
+
+  it("never see a part of a transfer between two keys", async () => {
+    const outcomes = await race(async (key) => {
+      const [from, to] = [`${key}:from`, `${key}:to`];
+      textOf(await nextConnection().send("MSET", from, "100", to, "0"));
+      const transfer = [["MULTI"], ["DECRBY", from, "1"], ["INCRBY", to, "1"], ["EXEC"]];
+      let isTransferring = true;
+      const transfers = Promise.all(connections.slice(0, 2).map((each) => each.pipeline(transfer)));
+      void transfers.finally(() => (isTransferring = false));
+
+      const sums = new Set<number>();
+      const audit = async (connection: RawConnection) => {
+        do {
+          const [a, b] = elementsOf(await connection.send("MGET", from, to)).map(textOf);
+          sums.add(Number(a) + Number(b));
+        } while (isTransferring);
+      };
+      await Promise.all([transfers, ...connections.slice(2, 5).map(audit)]);
+      return [...sums];
+    }, TRANSACTION_ROUNDS);
+
+    expect(new Set(outcomes.flat())).to.deep.equal(new Set([100]));
+  });
+
+  it("leave the values of one MSET, and have one winner of RENAME", async () => {
+    const outcomes = await race(async (key) => {
+      const rivals = connections.slice(0, 3);
+      const sets = rivals.map((each, id) => each.send("MSET", key, `${id}`, `${key}:y`, `${id}`));
+      (await Promise.all(sets)).forEach(textOf);
+      const values = elementsOf(await nextConnection().send("MGET", key, `${key}:y`)).map(textOf);
+
+      const claims = await Promise.all(
+        rivals.map((each, id) => each.send("RENAME", key, `${key}:${id}`)),
+      );
+      const winners = claims.filter(({ value }) => value !== "ERR no such key").map(textOf);
+      return { valueCount: new Set(values).size, winners };
+    }, TRANSACTION_ROUNDS);
+
+    for (const outcome of outcomes) {
+      expect(outcome).to.deep.equal({ valueCount: 1, winners: ["OK"] });
+    }
+  });
+
+  it("have one winner among blocks that have watched the same key", async () => {
+    const outcomes = await race(async (key) => {
+      const rivals = connections.slice(0, 3);
+      for (const connection of rivals) {
+        (await connection.pipeline([["UNWATCH"], ["WATCH", key]])).forEach(textOf);
+      }
+      const block = [["MULTI"], ["SET", key, "taken"], ["EXEC"]];
+      const replies = await Promise.all(
+        rivals.map(async (each) => (await each.pipeline(block)).at(-1)),
+      );
+      return replies.filter((reply) => reply?.value !== null).map(elementsOf).length;
+    }, TRANSACTION_ROUNDS);
+
+    expect(new Set(outcomes)).to.deep.equal(new Set([1]));
   });
 
   it("never see a part of a transaction on one key", async () => {
