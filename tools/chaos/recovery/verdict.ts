@@ -28,6 +28,11 @@ export const RESTING_GAUGES: readonly string[] = [
   "dnd_transaction_oldest_lock_age_seconds",
 ];
 
+/** The baseline of the upgrade check lacks these gauges. Any other absent gauge is a symptom. */
+const GAUGE_DEFAULTS: Readonly<Record<string, number>> = {
+  dnd_transaction_oldest_lock_age_seconds: 0,
+};
+
 export const PACER_SHARE = "dnd_pacer_share_ratio";
 
 /** These also run without a fault, and take their time. They only have to approach their end. */
@@ -139,7 +144,7 @@ function* judgeNode(node: string, samples: readonly Sample[]): Generator<Symptom
   }
 
   for (const name of RESTING_GAUGES) {
-    const values = statuses.map(({ gauges }) => gauges[name] ?? "absent");
+    const values = statuses.map(({ gauges }) => gauges[name] ?? GAUGE_DEFAULTS[name] ?? "absent");
     if (!values.includes(0)) {
       yield { kind: "gauge", description: `${node} has ${name} at ${values.join(", ")}` };
     }

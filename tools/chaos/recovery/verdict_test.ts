@@ -11,6 +11,9 @@ import {
 } from "./verdict.ts";
 
 const GAUGES = { ...Object.fromEntries(RESTING_GAUGES.map((name) => [name, 0])), [PACER_SHARE]: 1 };
+const GAUGES_WITHOUT_LOCKS = Object.fromEntries(
+  Object.entries(GAUGES).filter(([name]) => !name.startsWith("dnd_transaction_")),
+);
 
 function call(latencyMs: number, changes: Partial<Call> = {}): Call {
   return { stream: "put", client: "pinned", key: "hot", latencyMs, ...changes };
@@ -68,6 +71,7 @@ const CASES: [name: string, observed: Partial<Observation>, expected?: Symptom["
   ["a standing queue on one node", { samples: [HINTS, HINTS, status({ node: "node2" })] }, "gauge"],
   ["a throttle that stays on", { samples: [withGauge(PACER_SHARE, 0.1)] }, "gauge"],
   ["gauges that are missing", { samples: [status({ gauges: {} })] }, "gauge"],
+  ["a release without transactions", { samples: [status({ gauges: GAUGES_WITHOUT_LOCKS })] }],
   [
     "a catch-up that is still running",
     { samples: [withTask("catch-up", { etaMs: 1000 })] },
