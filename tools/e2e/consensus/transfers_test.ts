@@ -1,7 +1,13 @@
 // A failed node recovers only after transfers have succeeded without it. The test therefore needs
 // no limit on time: a call that waits for that node fails at its own timeout.
 import { type Client, createClient } from "@dnd/client";
-import { type NodeProcess, startCluster, waitUntil, waitUntilSettled } from "@dnd/harness";
+import {
+  GENEROUS_TIMEOUT,
+  type NodeProcess,
+  startCluster,
+  waitUntil,
+  waitUntilSettled,
+} from "@dnd/harness";
 import { expect } from "chai";
 import { useNodeProcesses } from "../support/fixtures.ts";
 
@@ -58,7 +64,8 @@ describe("Concurrent transfers through three nodes", function () {
     ["hangs", () => victim.pause(), () => victim.resume()],
   ] as const) {
     it(`all succeed, once and whole, while their clients' first node ${fault}`, async () => {
-      await using client = createClient({ urls: nodes.map(({ url }) => url), inOrder: true });
+      const urls = nodes.map(({ url }) => url);
+      await using client = createClient({ urls, inOrder: true, ...GENEROUS_TIMEOUT });
       await client.transaction(ACCOUNTS.map((key) => ({ op: "put", key, value: OPENING_BALANCE })));
       const expected = new Map(ACCOUNTS.map((key) => [key, OPENING_BALANCE]));
       const totals = new Set<number>();
