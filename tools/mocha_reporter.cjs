@@ -10,6 +10,9 @@ const ROOT = join(__dirname, "..");
 /** After a silence of this length, the end of a file is reported too. */
 const PROGRESS_INTERVAL_MS = 30_000;
 
+/** A file that takes this long is named, as a candidate for shortening. */
+const SLOW_FILE_MS = 15_000;
+
 module.exports = class PackageReporter extends reporters.Base {
   constructor(runner, options) {
     super(runner, options);
@@ -59,7 +62,7 @@ function reportPackages(runner, files) {
     printedAt = performance.now();
   }
 
-  runner.on(FILE_END, ({ file, passes, failures, pending }) => {
+  runner.on(FILE_END, ({ file, passes, failures, pending, durationMs }) => {
     const name = packageOf(file);
     const totals = packages.get(name);
     totals.filesLeft--;
@@ -67,6 +70,10 @@ function reportPackages(runner, files) {
     totals.failures += failures;
     totals.pending += pending;
 
+    if (durationMs >= SLOW_FILE_MS) {
+      const path = relative(join(ROOT, name, "dist"), file);
+      print("...", name, `${path} took ${Math.round(durationMs / 1000)} s`);
+    }
     if (totals.filesLeft === 0) {
       print(totals.failures === 0 ? "ok" : "FAIL", name, formatCounts(totals));
     } else if (performance.now() - printedAt > PROGRESS_INTERVAL_MS) {

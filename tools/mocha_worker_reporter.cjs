@@ -17,8 +17,8 @@ class WorkerReporter extends ParallelBuffered {
 
     runner.on("fail", (test, error) => process.stdout.write(`${formatFailure(test, error)}\n`));
     runner.once("end", () => {
-      const { passes, failures, pending } = this.stats;
-      sendFileEnd({ file: options.files[0], passes, failures, pending });
+      const { passes, failures, pending, duration } = this.stats;
+      sendFileEnd({ file: options.files[0], passes, failures, pending, durationMs: duration });
     });
   }
 }

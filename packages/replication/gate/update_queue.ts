@@ -48,7 +48,7 @@ interface QueuedCommand extends PendingUpdate, QueuedItem {
 }
 
 /** A shared round with more keys looks up the sizes of their values before it loads them. */
-const MAX_UNMEASURED_KEYS = 32;
+const MAX_SMALL_ROUND_KEYS = 32;
 
 type BatchResults = ItemResult<CommittedResult>[];
 
@@ -135,7 +135,7 @@ export class UpdateQueue {
 
   #run(commands: QueuedCommand[], signal: AbortSignal): Promise<BatchResults> {
     const keys = keysOfAll(commands);
-    return commands.length > 1 && keys.length > MAX_UNMEASURED_KEYS
+    return commands.length > 1 && keys.length > MAX_SMALL_ROUND_KEYS
       ? this.#runThoseThatFit(commands, keys, signal)
       : this.#runRound(commands, keys, signal);
   }

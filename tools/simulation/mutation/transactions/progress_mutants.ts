@@ -52,7 +52,7 @@ export const PROGRESS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "transactions: a shared round locks more than it can decide": {
     file: "replication/gate/update_queue.ts",
-    original: "keys.length > MAX_UNMEASURED_KEYS",
+    original: "keys.length > MAX_SMALL_ROUND_KEYS",
     replacement: "false",
     caughtBy: "transaction-shared-round-of-large-values",
   },
