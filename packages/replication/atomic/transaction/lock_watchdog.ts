@@ -24,7 +24,10 @@ const LOAD_RETRY_DELAY_MS = 5_000;
  */
 const MAX_LOCK_AGE_MS = 1_000;
 
-/** A transaction on thousands of keys needs longer, and watching them all would slow it down. */
+/**
+ * Watching each of thousands of keys would slow their transaction down. One lock is enough to make
+ * it whole, so the others wait this long for each lock that the replica has.
+ */
 const MAX_AGE_PER_LOCK_MS = 0.5;
 
 /**
@@ -82,13 +85,15 @@ export class LockWatchdog {
     }
 
     const maxAgeMs = Math.max(MAX_LOCK_AGE_MS, locks.held.size * MAX_AGE_PER_LOCK_MS);
+    const records = new Set<string>();
     for (const [key, held] of locks.held) {
-      if (now - held.since < maxAgeMs) {
-        // The remaining ones are younger still.
-        break;
+      const dueAt = held.since + (records.has(held.lock.record) ? maxAgeMs : MAX_LOCK_AGE_MS);
+      records.add(held.lock.record);
+      if (now < dueAt) {
+        continue;
       }
       const rank = placement.routingTable.replicasOf(partitionOf(key)).indexOf(placement.self.id);
-      const isDue = now - held.since >= maxAgeMs + Math.max(rank, 0) * STAGGER_MS;
+      const isDue = now >= dueAt + Math.max(rank, 0) * STAGGER_MS;
       if (isDue && !this.#retryAt.has(key)) {
         this.#retryAt.set(key, Infinity);
         const replace = () =>

@@ -68,6 +68,12 @@ export const PROGRESS_MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "",
     caughtBy: "transaction-update-among-transactions",
   },
+  "transactions: the first of many locks is watched as late as the others": {
+    file: "replication/atomic/transaction/lock_watchdog.ts",
+    original: "records.has(held.lock.record) ? maxAgeMs : MAX_LOCK_AGE_MS",
+    replacement: "maxAgeMs",
+    caughtBy: "transaction-wide-coordinator-crashes",
+  },
   "transactions: a settler does not probe the coordinator": {
     file: "replication/atomic/transaction/settler.ts",
     original: "isAbandoned || performance.now() >= forcedAt",

@@ -23,6 +23,9 @@ import {
 /** Two of these are close to the limit of a transaction. */
 const LARGE_VALUE_BYTES = 7.5 * 2 ** 20;
 
+/** More locks than a replica watches one by one within two seconds. */
+const WIDE_KEY_COUNT = 5_000;
+
 const DEATHS: Record<string, (stage: TransactionStage, cast: Cast) => unknown> = {
   crashes: (_, { coordinator }) => coordinator.crash(),
   hangs: ({ cluster }, { coordinator }) => cluster.network.stall(coordinator, 5 * SECOND_MS),
@@ -123,6 +126,35 @@ export const PATIENCE_SCENARIOS: readonly Scenario[] = [
       cluster.network.serviceDelayMs = () => 0;
     },
   ),
+  {
+    id: "transaction-wide-coordinator-crashes",
+    title: "makes a transaction on thousands of keys whole in two seconds after a crash",
+    size: 3,
+    async run(cluster, [coordinator, observer]) {
+      const keys = Array.from({ length: WIDE_KEY_COUNT }, (_, at) => `wide/${at}`);
+      const next = { value: Uint8Array.of(1), contentType: "", expiresAt: undefined };
+      const changes = new Map(keys.map((key) => [key, { next }]));
+      let isDecided = false;
+      cluster.network.maxLatencyMs = 1;
+      cluster.network.shouldDrop = (rpc) => {
+        const isCommit = rpc.from === coordinator.id && stepsOf(rpc).includes("write");
+        isDecided ||= isCommit;
+        return isCommit;
+      };
+
+      const change = () => ({ changes, result: undefined });
+      // Ignoring the failure is safe: the crash causes it.
+      coordinator.replicator.coordinator.modifyKeys(keys, change).catch(() => undefined);
+      for (let waitedMs = 0; !isDecided && waitedMs < 5 * SECOND_MS; waitedMs += STEP_MS) {
+        await sleep(STEP_MS);
+      }
+      coordinator.crash();
+      await sleep(RECOVERY_MS);
+
+      const storedCount = keys.filter((key) => observer.map.get(key) !== undefined).length;
+      invariant(storedCount === keys.length, `A replica has only ${storedCount} of the keys`);
+    },
+  },
 ];
 
 /** Puts large values, outside of the history. Resolves to whether that has succeeded. */
