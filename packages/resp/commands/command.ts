@@ -93,6 +93,8 @@ export interface TaskPlan {
 export type Plan = (KeyPlan | DatabasePlan | TaskPlan) & {
   /** For a read that can take long: the first byte of its reply, unless it fails. */
   replyType?: ReplyType | undefined;
+  /** Whether the later commands of its connection wait for it, whatever their keys. */
+  isBarrier?: boolean;
 };
 
 /** An array, an integer, a bulk string or a verbatim string. */

@@ -11,7 +11,7 @@
 //     A SET and a GET would otherwise become a change, which needs a majority. Reads may join a
 //     change that is needed anyway, because they can be repeated if it fails.
 //   - A command on whole databases is a barrier. It waits for all earlier commands, and all later
-//     ones wait for it.
+//     ones wait for it. They also wait for WATCH.
 import { InFlightMap, Semaphore } from "@dnd/async";
 import { typeOf } from "../commands/types.ts";
 import type { Keyspace } from "../host.ts";

@@ -85,6 +85,9 @@ export async function runTransaction(
 
   // The jobs are submitted before the barriers of the commands on whole databases.
   const stepReplies = runJobs(jobs, steps, context, outcome);
+  if (plans[0]?.isBarrier === true) {
+    void scheduler.exclusively(() => Promise.resolve());
+  }
   const others = planned.map(({ plan, start, end }, position) => {
     if (plan.type !== "databases") {
       return tasks[position];

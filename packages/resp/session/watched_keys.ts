@@ -22,7 +22,7 @@ export class WatchedKeys {
       this.bytes += key.length + KEY_BYTES;
     }
 
-    return onKeys({
+    const plan = onKeys({
       keys,
       kind: "read",
       needs: "version",
@@ -31,6 +31,8 @@ export class WatchedKeys {
         return OK;
       },
     });
+    // A watched key may guard others. A read of those that overtook WATCH could miss a change.
+    return { ...plan, isBarrier: true };
   }
 
   /** Returns the plan that has to precede the commands of EXEC. */

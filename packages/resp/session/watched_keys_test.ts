@@ -49,6 +49,16 @@ describe("WATCH", () => {
     expect((await send("incr live", "watch live", ...BLOCK)).at(-1)).to.equal(ABORTED);
   });
 
+  it("is not overtaken by the read of a key that a watched one guards", async () => {
+    host.keyspace.intercept = async (operation) => {
+      if (operation === "getAll redis/0/guard") {
+        await connect(host)("mset guard 1 data 1");
+      }
+    };
+
+    expect(await send("watch guard", "get data")).to.deep.equal(["+OK", "$1 1"]);
+  });
+
   it("keeps an aborted block from flushing, and from selecting a database", async () => {
     const replies = await send("incr live", "multi", "flushall", "select 1", "exec", "get live");
 
