@@ -19,6 +19,16 @@ function repeat(count: number, commandsOf: (index: number) => Commands): Command
 describe("A transaction", () => {
   afterEach(() => mock.reset());
 
+  it("does not select a database if it is discarded for its size", async () => {
+    const send = connect(new MemoryHost());
+    const tooLarge = ["del", ...Array.from({ length: 20_001 }, (_, index) => `k${index}`)];
+
+    const replies = await send("set k 1", "multi", "select 1", tooLarge, "exec", "get k");
+
+    expect(replies.at(-2)).to.match(/^-EXECABORT .* too large/);
+    expect(replies.at(-1)).to.equal("$1 1");
+  });
+
   for (const [title, commands] of Object.entries({
     "APPEND and GETRANGE": ["APPEND k x", "GETRANGE k -50 -1"],
     "APPEND and a failing INCR": ["APPEND k x", "INCR k", "INCRBYFLOAT k 1"],

@@ -49,7 +49,7 @@ export interface Block {
   /** One for each queued command, after the check of the watched keys, if any. */
   plans: Plan[];
   isWatched: boolean;
-  /** Applies a queued SELECT or the like, once it is known that no watched key has changed. */
+  /** Applies a queued SELECT or the like, once it is known that the block is not discarded. */
   applySettings?: (() => void) | undefined;
 }
 
@@ -244,19 +244,13 @@ export class RequestPlanner {
     const plans = this.#refuseOnError("exec", () =>
       commands.map(({ command, args }) => this.#plan(command, args, client)),
     );
-    const applySettings = () => void (this.#client = client);
-    if (watched === undefined) {
-      applySettings();
-      return { type: "block", plans, isWatched: false };
-    }
-
     const hasSettings =
       client.database !== this.#client.database || client.name !== this.#client.name;
     return {
       type: "block",
-      plans: [watched.check(), ...plans],
-      isWatched: true,
-      applySettings: hasSettings ? applySettings : undefined,
+      plans: watched === undefined ? plans : [watched.check(), ...plans],
+      isWatched: watched !== undefined,
+      applySettings: hasSettings ? () => void (this.#client = client) : undefined,
     };
   }
 

@@ -10,6 +10,7 @@ import { runTransaction, StoreFailure } from "../execution/transaction.ts";
 import type { CommandReport, CommandStatus, Host, Refusal, Reserve } from "../host.ts";
 import {
   encodeReply,
+  LimitError,
   NULL_ARRAY,
   type ProtocolVersion,
   RefusalError,
@@ -213,7 +214,7 @@ export class Session {
     if (work.type === "block" && work.applySettings !== undefined) {
       const end = (result: unknown) => {
         this.#awaitedBlock = undefined;
-        if (result !== "watched-key-changed") {
+        if (result !== "watched-key-changed" && !(result instanceof LimitError)) {
           work.applySettings?.();
         }
       };
