@@ -17,9 +17,9 @@ const TIME_SLICE_MS = 50;
 
 /**
  * Limits how long a job may block the event loop. Its steps run without yielding, and each of them
- * may run a script or return a large collection. A job on thousands of keys gets longer.
+ * may run a script or return a large collection. The limit grows with its keys.
  */
-const JOB_TIMEOUT_MS = { min: 500, perKey: 0.5, max: 2500 };
+const JOB_TIMEOUT_MS = { perKey: 500, max: 2500 };
 
 /** The results of the jobs that have run, or undefined if memory has run out. */
 export type Results = JobResult[] | undefined;
@@ -79,8 +79,7 @@ function runJob(
     return "must-wait";
   }
 
-  const { min, perKey, max } = JOB_TIMEOUT_MS;
-  const timeoutMs = Math.min(Math.max(min, Math.floor(perKey * job.keys.length)), max);
+  const timeoutMs = Math.min(JOB_TIMEOUT_MS.perKey * job.keys.length, JOB_TIMEOUT_MS.max);
   const isOver = startTimer(job.steps.length, setup);
   const own = workspace.fork();
   const replies: Reply[] = [];

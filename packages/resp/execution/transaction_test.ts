@@ -1,4 +1,6 @@
+import process from "node:process";
 import { mock } from "node:test";
+import { performance } from "@dnd/async";
 import { expect } from "chai";
 import { connect, MemoryHost } from "../_test_host.ts";
 
@@ -18,6 +20,19 @@ function repeat(count: number, commandsOf: (index: number) => Commands): Command
 
 describe("A transaction", () => {
   afterEach(() => mock.reset());
+
+  it("may compute for longer on several keys than on one", async () => {
+    // Each command seems to take 100 ms.
+    let [cpuMs, elapsedMs] = [0, 0];
+    mock.method(process, "cpuUsage", () => ({ user: (cpuMs += 100) * 1000, system: 0 }));
+    mock.method(performance, "now", () => (elapsedMs += 10_000));
+    const send = connect(new MemoryHost());
+    const run = async (keyCount: number) =>
+      (await send("multi", ...repeat(10, (index) => [`incr k${index % keyCount}`]), "exec")).at(-1);
+
+    expect(await run(1)).to.match(/^-EXECABORT .* exceeded 500 ms/);
+    expect(await run(5)).to.match(/^\*10 /);
+  });
 
   it("does not select a database if it is discarded for its size", async () => {
     const send = connect(new MemoryHost());
