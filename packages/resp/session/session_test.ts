@@ -164,12 +164,13 @@ describe("Session", () => {
       });
     }
 
-    it("reports a command or transaction as unknown if only some of its keys failed", async () => {
+    it("reports an unknown outcome if only some keys of an always writable store fail", async () => {
+      host.keyspace.isAlwaysWritable = true;
       await send("set a 1");
       failOperations(/a$/, NO_QUORUM);
 
       expect((await send("mset a 1 b 2"))[0]).to.match(UNKNOWN);
-      expect((await send("multi", "get a", "incr b", "exec"))[3]).to.match(UNKNOWN);
+      expect((await send("multi", "get a", "set b 3", "exec"))[3]).to.match(UNKNOWN);
       expect((await send("flushdb"))[0]).to.match(UNKNOWN);
     });
 
