@@ -2,6 +2,12 @@ import { callbackify } from "node:util";
 import { type Callback, ExpressStore, type SessionData } from "./express_store.ts";
 import { type SessionOptions, SessionStorage } from "./session_storage.ts";
 
+/** The fields that express-session adds to a request. */
+interface SessionRequest {
+  sessionID?: string;
+  session?: unknown;
+}
+
 /**
  * A store for [express-session](https://github.com/expressjs/session). The constructor throws if
  * that package is not installed.
@@ -18,10 +24,36 @@ export class DndStore extends ExpressStore {
   readonly #expiries = new WeakMap<object, number | undefined>();
   /** The id under which each session object was loaded. */
   readonly #loadedIds = new WeakMap<object, unknown>();
+  /** For each request whose session was not found, the id in its cookie, by its new id. */
+  readonly #replacedIds = new Map<string, string>();
+  readonly #endedRequests = new FinalizationRegistry<string>((id) => this.#replacedIds.delete(id));
 
   constructor(options: SessionOptions) {
     super();
     this.#storage = new SessionStorage(options);
+    this.#trackReplacedIds();
+  }
+
+  /**
+   * If a request's session has expired, express-session gives it a new id. A logout must also end
+   * the old one, which a slower request would otherwise save again. Only the function `generate`,
+   * which the middleware assigns to its store, sees both ids.
+   */
+  #trackReplacedIds(): void {
+    type Generate = (request: SessionRequest) => void;
+    let tracking: Generate | undefined;
+
+    const set = (generate: Generate) => {
+      tracking = (request) => {
+        const oldId = request.session === undefined ? request.sessionID : undefined;
+        generate.call(this, request);
+        if (oldId !== undefined && request.sessionID !== undefined) {
+          this.#replacedIds.set(request.sessionID, oldId);
+          this.#endedRequests.register(request, request.sessionID);
+        }
+      };
+    };
+    Object.defineProperty(this, "generate", { configurable: true, get: () => tracking, set });
   }
 
   get(id: string, callback: Callback<SessionData>): void {
@@ -51,7 +83,10 @@ export class DndStore extends ExpressStore {
   }
 
   destroy(id: string, callback: Callback = noop): void {
-    callbackify(() => this.#storage.destroy(id))(callback);
+    const ids = new Set([id, this.#replacedIds.get(id) ?? id]);
+    callbackify(async () => {
+      await Promise.all([...ids].map((each) => this.#storage.destroy(each)));
+    })(callback);
   }
 
   /** Lists all sessions, each with its `id`. */

@@ -44,9 +44,13 @@ export function koaStore(options: SessionOptions): KoaStore {
   // flag cannot tell them apart, because it is also false for a forced save. The store therefore
   // remembers what each request has loaded, and compares the session with that.
   const loadedByRequest = new WeakMap<object, LoadedSession>();
+  // If a request's session has expired, koa-session gives it a new id. A logout must also end the
+  // old one, which a slower request would otherwise save again.
+  const requestedIds = new WeakMap<object, string>();
 
   return {
     async get(id, _maxAge, { ctx = {} } = {}) {
+      requestedIds.set(ctx, id);
       const item = await storage.get<SessionLifetime>(id);
       if (!item?.value) {
         return undefined;
@@ -86,9 +90,10 @@ export function koaStore(options: SessionOptions): KoaStore {
       }
     },
 
-    destroy(id, { ctx = {} } = {}) {
+    async destroy(id, { ctx = {} } = {}) {
+      const ids = new Set([id, requestedIds.get(ctx) ?? id]);
       loadedByRequest.delete(ctx);
-      return storage.destroy(id);
+      await Promise.all([...ids].map((each) => storage.destroy(each)));
     },
   };
 }

@@ -146,6 +146,22 @@ describe("DndStore", () => {
       });
     }
 
+    for (const path of ["/logout", "/unset", "/login"]) {
+      it(`does not undo a request for ${path} that no longer found the session`, async () => {
+        using app = await startApp({ unset: "destroy" });
+        const { cookie } = await app.get("/login");
+        custom = async (request) => {
+          await expire();
+          await app.get(path, cookie);
+          rename(request);
+        };
+
+        await app.get("/custom", cookie);
+
+        expect((await app.get("/", cookie)).body).to.equal("");
+      });
+    }
+
     it("keeps a new session that is saved explicitly", async () => {
       using app = await startApp();
       custom = (request) => {

@@ -45,6 +45,11 @@ function testKoaStore(loadHost: () => { Koa: typeof Koa; createSession: typeof c
       if ("expire" in context.query) {
         await expireSessions(fixture.client);
       }
+      if ("logout" in context.query) {
+        await fetch(`http://${context.host}/logout`, {
+          headers: { cookie: context.get("cookie") },
+        });
+      }
       if (context.path === "/login") {
         context.session = { user: USER };
       } else if (context.path === "/logout") {
@@ -152,6 +157,15 @@ function testKoaStore(loadHost: () => { Koa: typeof Koa; createSession: typeof c
       expect((await app.get("/", cookie)).body).to.equal("Jill");
     });
   }
+
+  it("does not undo a logout that no longer found the session", async () => {
+    using app = await startApp();
+    const { cookie } = await app.get("/login");
+
+    await app.get("/rename?expire&logout", cookie);
+
+    expect((await app.get("/", cookie)).body).to.equal("");
+  });
 
   it("renews a rolling session that expires during its request", async () => {
     using app = await startApp({ rolling: true, maxAge: HOUR_MS });
