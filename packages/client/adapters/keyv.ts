@@ -10,6 +10,7 @@ import {
   checkLevel,
   checkOptions,
   type ConsistencyLevel,
+  invalidArgument,
   type KeyValue,
 } from "@dnd/api";
 import { hashedKey, isHashedKey, storageKey } from "./storage_key.ts";
@@ -47,7 +48,8 @@ export default class KeyvDnd extends EventEmitter {
    * that to a store that has this property, which therefore exists only once the version is known.
    */
   declare namespace?: string | undefined;
-  #isKeyv6 = false;
+  /** How many instances of Keyv 6 have been given this adapter. */
+  #keyv6Count = 0;
   readonly #client: KeyValue;
   readonly #prefix: string;
   readonly #consistency: ConsistencyLevel | undefined;
@@ -75,12 +77,30 @@ export default class KeyvDnd extends EventEmitter {
    * Otherwise Keyv 6 would never call `clear()`, but list the keys and delete one after the other.
    */
   get capabilities(): { expires: boolean } {
-    if (!("namespace" in this)) {
-      this.#isKeyv6 = true;
-      this.namespace = undefined;
+    if (!this.#isKeyv5 && ++this.#keyv6Count === 1) {
+      this.#defineNamespace();
     }
     // The adapter takes a TTL, and not an expiry time, which would depend on the server's clock.
     return { expires: false };
+  }
+
+  /** A call does not say which instance made it, so all of them must have the same namespace. */
+  #defineNamespace(): void {
+    let current: string | undefined;
+    const set = (namespace: string | undefined) => {
+      if (this.#keyv6Count > 1 && current !== undefined && namespace !== current) {
+        throw invalidArgument(
+          `Cannot use one adapter for the namespaces ${JSON.stringify(current)} and ` +
+            `${JSON.stringify(namespace)}. Give each Keyv instance its own KeyvDnd`,
+        );
+      }
+      current = namespace;
+    };
+    Object.defineProperty(this, "namespace", { enumerable: true, get: () => current, set });
+  }
+
+  get #isKeyv6(): boolean {
+    return this.#keyv6Count > 0;
   }
 
   get #isKeyv5(): boolean {

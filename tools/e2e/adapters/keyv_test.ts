@@ -38,6 +38,22 @@ describe("KeyvDnd with Keyv 5", () => {
   });
 });
 
+describe("KeyvDnd that several instances of Keyv 6 share", () => {
+  const fixture = useNode();
+
+  it("refuses a second namespace, whose keys would be mixed with the first one's", async () => {
+    const Keyv6 = requireOtherHost<{ Keyv: typeof Keyv }>("keyv").Keyv;
+    const store = new KeyvDnd(fixture.client);
+    const pages = new Keyv6({ store, namespace: "drafts" });
+    pages.namespace = "pages";
+    await pages.set("a", "A");
+
+    expect(() => new Keyv6({ store, namespace: "users" })).to.throw("its own KeyvDnd");
+
+    expect(await new Keyv6({ store, namespace: "pages" }).get("a")).to.equal("A");
+  });
+});
+
 describe("KeyvDnd with Keyv 6", () => {
   testKeyv({
     load: () => requireOtherHost<{ Keyv: typeof Keyv }>("keyv").Keyv,
