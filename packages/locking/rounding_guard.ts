@@ -14,10 +14,15 @@ import {
 /** Matches a number such as -0.0, which `JSON.stringify` writes as 0 without changing its value. */
 const ZERO_PATTERN = /^-?[0.]+(e|$)/i;
 
+/** Matches digits that are too many for a double, and so hardly part of a text by chance. */
+const LONG_INTEGER_PATTERN = /\d{16,}/g;
+
 /** Decodes the reads of one attempt, and refuses a write of a number that they have rounded. */
 export class RoundingGuard {
   /** The stored numbers, by the rounded ones, both as text. */
   readonly #rounded = new Map<string, string>();
+  /** The stored integers, by the digits that `String()` or `BigInt()` gives for the rounded one. */
+  readonly #roundedDigits = new Map<string, string>();
 
   /** Decodes stored bytes, and remembers the numbers that this rounds. */
   decode(bytes: Uint8Array, contentType: string): unknown {
@@ -25,11 +30,32 @@ export class RoundingGuard {
     if (isJsonType(contentType) && !isBytes(value)) {
       for (const literal of inexactNumbersOf(decodeUtf8(bytes) ?? "")) {
         if (!ZERO_PATTERN.test(literal)) {
-          this.#rounded.set(String(Number(literal)), literal);
+          this.#remember(literal);
         }
       }
     }
     return value;
+  }
+
+  #remember(literal: string): void {
+    const number = Number(literal);
+    this.#rounded.set(String(number), literal);
+    if (Number.isInteger(number) && !Number.isSafeInteger(number)) {
+      const magnitude = Math.abs(number);
+      const spellings = [String(magnitude), String(BigInt(magnitude))];
+      for (const digits of spellings.filter((each) => each !== literal.replace("-", ""))) {
+        this.#roundedDigits.set(digits, literal);
+      }
+    }
+  }
+
+  /**
+   * Checks a key that is about to be written, which may have been made from an id.
+   *
+   * @throws {DndError} `invalid-argument`
+   */
+  checkKey(key: string): void {
+    this.#checkDigits(key, key);
   }
 
   /**
@@ -46,13 +72,26 @@ export class RoundingGuard {
     const json = typeof value === "string" ? value : stringifyJson(value);
     scanJson(json, (start, end) => {
       const number = json.slice(start, end);
-      const stored = this.#rounded.get(number);
-      if (stored !== undefined) {
-        const message =
-          `Cannot write ${JSON.stringify(key)}: a read has rounded ${stored} to ${number}. ` +
-          "Use patch() with only the fields that change, or read with the option raw";
-        throw new DndError("invalid-argument", message, { outcome: "not-applied" });
-      }
+      refuseIfRounded(key, number, this.#rounded);
     });
+    this.#checkDigits(key, json);
+  }
+
+  #checkDigits(key: string, text: string): void {
+    if (this.#roundedDigits.size > 0) {
+      for (const [digits] of text.matchAll(LONG_INTEGER_PATTERN)) {
+        refuseIfRounded(key, digits, this.#roundedDigits);
+      }
+    }
+  }
+}
+
+function refuseIfRounded(key: string, number: string, rounded: ReadonlyMap<string, string>): void {
+  const stored = rounded.get(number);
+  if (stored !== undefined) {
+    const message =
+      `Cannot write ${JSON.stringify(key)}: a read has rounded ${stored} to ${number}. ` +
+      "Use patch() with only the fields that change, or read with the option raw";
+    throw new DndError("invalid-argument", message, { outcome: "not-applied" });
   }
 }

@@ -98,6 +98,7 @@ export class Workspace {
     checkArgument(`options of ${op}() in transact()`, options, "an object");
     const write = { ...options, ...fields };
     checkOperationFields(write);
+    this.#rounding.checkKey(key);
 
     this.writes.push(write);
     const unread = this.#unread.get(key) ?? [];

@@ -257,6 +257,28 @@ export function describeUpdate(subject: () => KeyValue): void {
       });
     }
 
+    it("refuses a rounded id as part of a string or of a key", async () => {
+      const dnd = subject();
+      const key = "update/rounded/id";
+      const text = '{"id":1234567890123456789,"idText":"1234567890123456789"}';
+      await dnd.put(key, text, { contentType: "application/json" });
+      const refusal = { code: "invalid-argument", message: /rounded 1234567890123456789/ };
+      type Post = { id: number; idText: string } | undefined;
+
+      const roundingCalls = [
+        () => dnd.update(key, (post) => ({ id: String((post as Post)?.id) })),
+        () => dnd.update(key, (post) => ({ id: BigInt((post as Post)?.id ?? 0).toString() })),
+        () => dnd.update(key, (post) => `/posts/${(post as Post)?.id}`),
+        () => dnd.transact(async (tx) => tx.increment(`likes/${(await tx.get<Post>(key))?.id}`)),
+      ];
+      for (const call of roundingCalls) {
+        await assert.rejects(call, refusal);
+      }
+
+      await dnd.update(key, (post) => ({ id: (post as Post)?.idText }));
+      assert.deepEqual(await dnd.get(key), { id: "1234567890123456789" });
+    });
+
     it("accepts numbers that are only spelled differently afterwards", async () => {
       const text = "[1.50, 2e3, -0.0, 9007199254740992]";
       await subject().put("update/spelling", text, { contentType: "application/json" });
