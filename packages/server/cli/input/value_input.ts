@@ -68,10 +68,12 @@ function isUtf16(bytes: Uint8Array, text: string): boolean {
   return hasMark || (/^\0?[{[]\0/.test(text) && hasJsonSyntax(text.replaceAll("\0", "")));
 }
 
-/** Lines of JSON also start like an object, but their first line is complete. */
+/** Lines of JSON also start like a document, but their first line is complete. */
 function isMeantAsJson(text: string, file = ""): boolean {
   const [firstLine = ""] = text.trimStart().split("\n", 1);
-  return /\.json$/i.test(file) || (/^\s*\{\s*"/.test(text) && !hasJsonSyntax(firstLine));
+  const startsLikeJson = /^[\s[]*\{\s*"/.test(text) && !hasJsonSyntax(firstLine);
+  const withoutTrailingCommas = text.replace(/,(?=\s*[\]}])/g, "");
+  return /\.json$/i.test(file) || startsLikeJson || hasJsonSyntax(withoutTrailingCommas);
 }
 
 /** A commit hash such as `12e3456` is no number, because parsers would read it as infinite. */

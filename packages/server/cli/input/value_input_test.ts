@@ -52,6 +52,8 @@ describe("The input of dnd put", () => {
   it("is refused if it is meant as JSON, but malformed", async () => {
     expect(await withFile("put kept", '{"limit": 3,}')).to.include({ exitCode: 2 });
     expect(await withFile("put kept", "// limits\n[3]", "a.json")).to.include({ exitCode: 2 });
+    expect(await withFile("put kept", "[1, 2,]")).to.include({ exitCode: 2 });
+    expect(await withFile("put kept", '[{"a": 1} {"a": 2}]')).to.include({ exitCode: 2 });
     expect(await withFile("put kept", "", "a.json")).to.include({ exitCode: 2 });
     expect(await api.node.get("kept")).to.equal("old");
   });
