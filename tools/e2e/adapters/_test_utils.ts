@@ -32,7 +32,7 @@ export function requireOtherHost<T>(name: string): T {
 export interface NodeFixture {
   url: string;
   client: Client;
-  /** The method and URL of every request so far, such as `GET /kv/a`. */
+  /** The method and URL of every request so far, such as `GET /kv/a`, except for `/health`. */
   requests: string[];
   /** While set, receives the requests instead of the node. */
   interceptor: RequestListener | undefined;
@@ -49,7 +49,10 @@ export function useNode(): NodeFixture {
     await node.ready();
     fixture.interceptor = undefined;
     app = await serveApp((request, response) => {
-      fixture.requests.push(`${request.method} ${request.url}`);
+      // A client asks `/health` for the time, and does so again if the response was slow.
+      if (request.url !== "/health") {
+        fixture.requests.push(`${request.method} ${request.url}`);
+      }
       (fixture.interceptor ?? node.handler)(request, response);
     });
     fixture.url = app.url;
