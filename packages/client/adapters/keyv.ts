@@ -44,8 +44,8 @@ export default class KeyvDnd extends EventEmitter {
   /** Keyv 5 iterates only over dialects that it knows. This adapter iterates like Redis. */
   readonly opts: { dialect: string; url: string } = { dialect: "redis", url: "" };
   /**
-   * Set by Keyv. Keyv 5 also prepends it to every key, unless `useKeyPrefix` is false. Keyv 6 leaves
-   * that to a store that has this property, which therefore exists only once the version is known.
+   * Set by Keyv. Keyv 5 also prepends it to every key, unless `useKeyPrefix` is false. Keyv 6
+   * leaves that to a store with this property, so it exists only once the version is known.
    */
   declare namespace?: string | undefined;
   /** How many instances of Keyv 6 have been given this adapter. */

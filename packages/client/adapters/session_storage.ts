@@ -106,8 +106,8 @@ export class SessionStorage {
   }
 
   /**
-   * Saves a session, unless it was loaded earlier and has been destroyed since. That condition needs
-   * a majority, so the level `one` goes without it.
+   * Saves a session, unless it was loaded earlier and has been destroyed since. That condition
+   * needs a majority, so the level `one` goes without it.
    */
   async set(id: string, session: unknown, { ttlMs, wasLoaded }: SaveOptions): Promise<void> {
     if (isOver(ttlMs)) {
