@@ -70,6 +70,9 @@ const PATIENCE_BYTES_PER_MS = 4_000;
 /** How long the coordinator of a first attempt may be silent before others take it for dead. */
 const MAX_SILENCE_MS = 400;
 
+/** Step 3 keeps a coordinator from answering. With thousands of keys, that can take longer. */
+const SILENCE_PER_KEY_MS = 0.4;
+
 /** Bounds the wait for a faulty lock. */
 const MAX_PATIENCE_MS = 60_000;
 
@@ -106,6 +109,7 @@ export interface PreparedKey {
 /** What a coordinator knows of an attempt after step 1. */
 interface Attempt {
   coordinatorId: string;
+  keyCount: number;
   prepareMs: number;
   /** The size of its new values, which step 1 has not had to move. */
   inputBytes: number;
@@ -118,14 +122,13 @@ interface Attempt {
  * distant transaction can finish. A long wait holds only while the coordinator answers probes.
  */
 export function patienceFor(attempt: Attempt): Omit<Lock, "record" | "base"> {
-  const { coordinatorId, prepareMs, inputBytes, abortCount } = attempt;
+  const { coordinatorId, keyCount, prepareMs, inputBytes, abortCount } = attempt;
   const grow = (ms: number) => Math.min(Math.ceil(ms * 2 ** abortCount), MAX_PATIENCE_MS);
   const workMs = PATIENCE_PER_PREPARE * prepareMs + inputBytes / PATIENCE_BYTES_PER_MS;
   const patienceMs = grow(MIN_PATIENCE_MS + workMs);
+  const silenceMs = grow(Math.max(MAX_SILENCE_MS, keyCount * SILENCE_PER_KEY_MS));
 
-  return patienceMs > MAX_SILENCE_MS
-    ? { patienceMs, coordinatorId, silenceMs: grow(MAX_SILENCE_MS) }
-    : { patienceMs };
+  return patienceMs > MAX_SILENCE_MS ? { patienceMs, coordinatorId, silenceMs } : { patienceMs };
 }
 
 /** How much longer a settler waits for the coordinator. Safety does not depend on it. */

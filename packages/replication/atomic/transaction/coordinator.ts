@@ -79,6 +79,8 @@ export class TransactionCoordinator {
    * The results of the attempt that has sent its decision, by its ballot, until the next begins.
    */
   readonly #ownAttempts = new Map<string, Results>();
+  /** The keys on which small updates or transactions have been in the way. */
+  readonly #busyKeys = new Set<string>();
   #abortCount = 0;
   /** How long step 1 last took for all keys. */
   #prepareMs = 0;
@@ -143,6 +145,7 @@ export class TransactionCoordinator {
     this.#ballots.recordPrepare();
     const patience = patienceFor({
       coordinatorId: selfId,
+      keyCount: this.#keys.length,
       prepareMs: this.#prepareMs,
       inputBytes: this.#commands.reduce((sum, { request }) => sum + (request.inputBytes ?? 0), 0),
       abortCount: this.#abortCount,
@@ -156,17 +159,23 @@ export class TransactionCoordinator {
   /**
    * Returns the keys with which steps 1 and 2 begin, and those that follow once these are locked.
    * For thousands of keys, the steps take longer than any reservation lasts, so the updates of a
-   * single busy key would outbid every attempt. The few contended keys therefore go first.
+   * single busy key would outbid every attempt. The few busy keys therefore go first.
    */
   #divideKeys(): [readonly string[], readonly string[]] {
-    const { contendedKeys } = this.#ballots;
-    const hasFewContended = contendedKeys.size > 0 && contendedKeys.size <= CHUNK_KEYS;
-    if (this.#keys.length <= CHUNK_KEYS || !hasFewContended) {
+    const busyKeys = this.#busyKeys;
+    if (this.#keys.length <= CHUNK_KEYS || busyKeys.size === 0) {
       return [this.#keys, []];
     }
     // The first key stays first, because the record is stored with it.
-    const goesFirst = (key: string, position: number) => position === 0 || contendedKeys.has(key);
+    const goesFirst = (key: string, position: number) => position === 0 || busyKeys.has(key);
     return [this.#keys.filter(goesFirst), this.#keys.filter((key, at) => !goesFirst(key, at))];
+  }
+
+  /** Ignores a conflict on very many keys. It comes from one large transaction. */
+  #recordBusy(keys: readonly string[]): void {
+    if (keys.length <= CHUNK_KEYS) {
+      keys.forEach((key) => this.#busyKeys.add(key));
+    }
   }
 
   async #lockAndCommit(
@@ -249,6 +258,7 @@ export class TransactionCoordinator {
     const blocked = keys.filter((_, position) => prepared[position] === "restart");
     if (blocked.length > 0) {
       this.#ballots.recordWait(blocked);
+      this.#recordBusy(blocked);
       return "restart";
     }
     return prepared as VotedKey[];
@@ -341,6 +351,7 @@ export class TransactionCoordinator {
       mapInChunks,
     );
     const outbid = messages.filter(({ key }, at) => this.#ballots.isOutbid(key, votes[at] ?? []));
+    this.#recordBusy(outbid.map(({ key }) => key));
     return outbid.length > 0 ? "outbid" : votes;
   }
 }

@@ -25,10 +25,11 @@ const LOAD_RETRY_DELAY_MS = 5_000;
 const MAX_LOCK_AGE_MS = 1_000;
 
 /**
- * Watching each of thousands of keys would slow their transaction down. One lock is enough to make
- * it whole, so the others wait this long for each lock that the replica has.
+ * Watching thousands of keys would slow their transaction down, and one is enough to make it whole.
+ * With more locks than this, the others wait for its end, and then for the time of their unlocks.
  */
-const MAX_AGE_PER_LOCK_MS = 0.5;
+const MAX_WATCHED_LOCKS = 2_000;
+const UNLOCK_MS = 0.5;
 
 /**
  * Each replica of a key waits this much longer than the previous one, so that few rounds compete.
@@ -46,6 +47,8 @@ export class LockWatchdog {
   readonly #slots = new Semaphore(CONCURRENCY);
   /** When each key may be tried again, by the monotonic clock. `Infinity` during an attempt. */
   readonly #retryAt = new Map<string, number>();
+  /** When each transaction that still has locks here was first seen to have ended. */
+  readonly #endedAt = new Map<string, number>();
   readonly #timer = setInterval(() => this.#check(), CHECK_INTERVAL_MS).unref();
 
   constructor(context: NodeContext) {
@@ -72,7 +75,7 @@ export class LockWatchdog {
   }
 
   #check(): void {
-    const { locks, placement, quarantine } = this.#context;
+    const { placement, quarantine } = this.#context;
     const { signal } = this.#shutdown;
     const now = performance.now();
     for (const [key, retryAt] of this.#retryAt) {
@@ -84,16 +87,9 @@ export class LockWatchdog {
       return;
     }
 
-    const maxAgeMs = Math.max(MAX_LOCK_AGE_MS, locks.held.size * MAX_AGE_PER_LOCK_MS);
-    const records = new Set<string>();
-    for (const [key, held] of locks.held) {
-      const dueAt = held.since + (records.has(held.lock.record) ? maxAgeMs : MAX_LOCK_AGE_MS);
-      records.add(held.lock.record);
-      if (now < dueAt) {
-        continue;
-      }
+    for (const [key, held] of this.#findWatched(now)) {
       const rank = placement.routingTable.replicasOf(partitionOf(key)).indexOf(placement.self.id);
-      const isDue = now >= dueAt + Math.max(rank, 0) * STAGGER_MS;
+      const isDue = now - held.since >= MAX_LOCK_AGE_MS + Math.max(rank, 0) * STAGGER_MS;
       if (isDue && !this.#retryAt.has(key)) {
         this.#retryAt.set(key, Infinity);
         const replace = () =>
@@ -110,6 +106,25 @@ export class LockWatchdog {
     }
   }
 
+  /** Returns the first lock of each transaction, and the others unless it is too early for them. */
+  #findWatched(now: number): [key: string, held: HeldLock][] {
+    const { held } = this.#context.locks;
+    const records = new Set<string>();
+    const watched = [...held].filter(([, { lock }]) => {
+      const isFirst = !records.has(lock.record);
+      records.add(lock.record);
+      const unlockedAt = (this.#endedAt.get(lock.record) ?? Infinity) + held.size * UNLOCK_MS;
+      return isFirst || held.size <= MAX_WATCHED_LOCKS || now >= unlockedAt;
+    });
+
+    for (const record of this.#endedAt.keys()) {
+      if (!records.has(record)) {
+        this.#endedAt.delete(record);
+      }
+    }
+    return watched;
+  }
+
   /** @param isReplica false if this node only hands the register off, and has no vote on it */
   async #replace(
     key: string,
@@ -123,6 +138,8 @@ export class LockWatchdog {
     // Wait before the Prepare, which would disturb a slow coordinator that is still locking.
     if (locks.held.get(key) === held) {
       await settler.awaitEnd(held.lock, signal);
+      const { record } = held.lock;
+      this.#endedAt.set(record, this.#endedAt.get(record) ?? performance.now());
     }
 
     // Take the keys in a random order. The replicas would otherwise compete for each of them.

@@ -70,8 +70,8 @@ export const PROGRESS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "transactions: the first of many locks is watched as late as the others": {
     file: "replication/atomic/transaction/lock_watchdog.ts",
-    original: "records.has(held.lock.record) ? maxAgeMs : MAX_LOCK_AGE_MS",
-    replacement: "maxAgeMs",
+    original: "isFirst || held.size",
+    replacement: "held.size",
     caughtBy: "transaction-wide-coordinator-crashes",
   },
   "transactions: a settler does not probe the coordinator": {
@@ -100,8 +100,8 @@ export const PROGRESS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "transactions: the time for a probe does not grow": {
     file: "replication/paxos/transaction.ts",
-    original: "silenceMs: grow(MAX_SILENCE_MS)",
-    replacement: "silenceMs: MAX_SILENCE_MS",
+    original: "silenceMs = grow(Math.max(",
+    replacement: "silenceMs = Math.ceil(Math.max(",
     caughtBy: "transaction-large-coordinator-is-silent",
   },
 };

@@ -234,7 +234,7 @@ export const PROTOCOL_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "transactions: a large transaction does not lock its contended keys first": {
     file: "replication/atomic/transaction/coordinator.ts",
-    original: "!hasFewContended",
+    original: "busyKeys.size === 0",
     replacement: "true",
     caughtBy: "transaction-many-keys-and-a-busy-one",
   },
