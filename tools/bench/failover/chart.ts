@@ -21,7 +21,7 @@ interface Panel {
 }
 
 /** Returns an SVG document. */
-export function renderChart(panels: readonly Panel[]): string {
+export function renderChart(panels: readonly Panel[], conditions: string): string {
   const bottom = PLOT.top + (panels.length - 1) * PLOT.pitch + PLOT.height;
   const elements = [
     `<text y="37" font-size="12">The slowest call in progress, on a logarithmic scale. ` +
@@ -32,9 +32,10 @@ export function renderChart(panels: readonly Panel[]): string {
     const label = atMs === 0 ? "It dies" : `${atMs / 1000} s`;
     elements.push(`<text x="${xOf(atMs)}" y="${bottom + 20}" text-anchor="middle">${label}</text>`);
   }
+  elements.push(`<text y="${bottom + 42}" font-size="12">Measured on ${conditions}</text>`);
 
   const title = "The latency of calls while one machine of a cluster dies";
-  return svgDocument({ title, width: WIDTH, height: bottom + 30 }, elements);
+  return svgDocument({ title, width: WIDTH, height: bottom + 48 }, elements);
 }
 
 function renderPanel({ title, color, trials }: Panel, top: number): string[] {

@@ -7,7 +7,7 @@
 //     --seconds 12           how long each fault lasts
 //     --trials 3             of each system and fault
 //     --from <report.json>   shows a saved run, instead of measuring
-//     --publish              also updates the page and its chart
+//     --publish              also updates the chart, and after a whole run the table
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -26,7 +26,7 @@ import { requireOnDemand } from "../on_demand.ts";
 import { ROOT } from "../pages.ts";
 import { FAULTS } from "./faults.ts";
 import { measureFault } from "./measure.ts";
-import { publish, renderTable, type Report } from "./report.ts";
+import { publishChart, publishTable, renderTable, type Report } from "./report.ts";
 import {
   dndWithClient,
   dndWithIoredis,
@@ -65,12 +65,9 @@ function parseFlags() {
   }).values;
 }
 
-function assertPublishable(trialCount: number, faultMs: number): void {
-  const fullCount = SYSTEMS.length * FAULTS.length * TRIALS_PER_ROW;
-  if (trialCount !== fullCount || faultMs !== 1000 * FAULT_SECONDS) {
-    throw new RangeError(
-      "--publish needs every system and fault, and the default --seconds and --trials",
-    );
+function assertPublishable(faultMs: number): void {
+  if (faultMs !== 1000 * FAULT_SECONDS) {
+    throw new RangeError("--publish needs the default --seconds");
   }
 }
 
@@ -81,7 +78,7 @@ async function measure(flags: ReturnType<typeof parseFlags>): Promise<Report> {
   const cases = withInstalledDrivers([{ drivers: select(SYSTEMS, flags.only) }]);
   const systems = cases.flatMap(({ drivers }) => drivers);
   if (flags.publish) {
-    assertPublishable(systems.length * faults.length * rounds, faultMs);
+    assertPublishable(faultMs);
   }
 
   const report: Report = { ...describeEnvironment(cases), faultMs, trials: [] };
@@ -126,11 +123,12 @@ await runProgram(async () => {
   console.log(`\n${renderTable(report)}`);
 
   if (flags.publish) {
-    assertPublishable(report.trials.length, report.faultMs);
-    await publish(report);
-    console.log(
-      "\nUpdated the table and the chart. Check the summary in packages/docs/benchmarks.md",
-    );
+    assertPublishable(report.faultMs);
+    publishChart(report);
+    if (report.trials.length === SYSTEMS.length * FAULTS.length * TRIALS_PER_ROW) {
+      await publishTable(report);
+    }
+    console.log("\nPublished. Check the summary in packages/docs/benchmarks.md");
   }
   return 0;
 });

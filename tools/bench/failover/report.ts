@@ -21,6 +21,8 @@ const PANELS = [
   { system: tunedRedis, color: COLORS.secondary },
 ];
 
+const CHART_VERSIONS = ["dnd", "Node.js", "etcd", "redis-server"];
+
 const ANOMALY_COLUMNS: Record<string, readonly Anomaly[]> = {
   Unknown: ["failed-but-applied"],
   Duplicates: DUPLICATES,
@@ -55,19 +57,31 @@ export function renderTable({ trials }: Report): string {
   return table([...columns, ...Object.keys(ANOMALY_COLUMNS)], rows);
 }
 
-export async function publish(report: Report): Promise<void> {
+export async function publishTable(report: Report): Promise<void> {
   const environment = renderEnvironment(
     report,
     "Times are in seconds, and medians of three trials, except for the worst. Counts are totals.",
   );
   const results = joinBlocks([environment, renderTable(report)]);
   await replaceResults(join(ROOT, RESULTS_PAGE), "failover", results);
+}
 
+/** The chart needs only the trials of a dead machine, and so states its own conditions. */
+export function publishChart(report: Report): void {
   const deaths = report.trials.filter(({ fault }) => fault === DEAD_MACHINE.label);
   const panels = PANELS.map(({ system: { label }, color }) => ({
     title: label.replaceAll("`", ""),
     color,
     trials: deaths.filter(({ system }) => system === label),
   }));
-  writeFileSync(join(ROOT, "packages/docs/failover.svg"), renderChart(panels));
+  const missing = panels.find(({ trials }) => trials.length === 0);
+  if (missing !== undefined) {
+    throw new RangeError(`Cannot draw the chart: measure ${missing.title} with --faults dead`);
+  }
+
+  const versions = Object.entries(report.versions).filter(([name]) =>
+    CHART_VERSIONS.includes(name),
+  );
+  const conditions = `${report.date}: ${versions.map((entry) => entry.join(" ")).join(", ")}`;
+  writeFileSync(join(ROOT, "packages/docs/failover.svg"), renderChart(panels, conditions));
 }
