@@ -39,7 +39,7 @@ export function toUpdateResult<T>(
 
 /** The result of an increment is a number, even if the counter is stored as text for Redis. */
 function toNewValue<T>({ entry }: WriteAck, options: { raw?: boolean } = {}): T {
-  return toDecodedItem<T>({ ...entry, contentType: JSON_TYPE }, options).value as T;
+  return toDecodedItem<T>({ ...entry, contentType: JSON_TYPE }, options).value;
 }
 
 /** Returns the property `expiresAt`, which is absent without a TTL. */
