@@ -11,6 +11,7 @@ import {
   type KeyValue,
   type PutOptions,
 } from "@dnd/api";
+import { performance } from "@dnd/async";
 import { checkAdapterOptions } from "./adapter_options.ts";
 import { ClockOffset } from "./clock_offset.ts";
 import { storageKey } from "./storage_key.ts";
