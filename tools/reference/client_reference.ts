@@ -65,7 +65,8 @@ function renderResult(api: ApiDeclarations, name: string): string {
 function renderFields(api: ApiDeclarations, title: string, fields: ts.Symbol[]): string {
   const rows = fields.map((field) => {
     const { type } = field.declarations?.[0] as ts.PropertySignature;
-    return [inlineCode(field.name), inlineCode(type?.getText() ?? ""), api.describe(field)];
+    const oneLine = type?.getText().replaceAll(/\s+/g, " ") ?? "";
+    return [inlineCode(field.name), inlineCode(oneLine), api.describe(field)];
   });
   return table([title, "Type", "Description"], rows);
 }
