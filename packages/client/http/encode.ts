@@ -6,7 +6,9 @@ import {
   encodePatch,
   encodeValue,
   formatDuration,
+  invalidArgument,
   normalizePreconditions,
+  type PutOptions,
   type TransactionOperation,
   type WireOperation,
 } from "@dnd/api";
@@ -38,7 +40,7 @@ export function encodeOperation(operation: BatchOperation): WireOperation {
 
   // A delete has no TTL. If a caller passes one anyway, the node refuses it.
   const { ttlMs } = operation as { ttlMs?: number };
-  const ttl = ttlMs === undefined ? undefined : formatDuration(ttlMs);
+  const ttl = formatTtl({ ttlMs });
   const { ifMatch, ifNoneMatch } = normalizePreconditions(operation);
   // Extend this object in place. In V8, a spread with added properties costs many times as much.
   const write: WireOperation = { op, key, ifMatch, ifNoneMatch, ttl };
@@ -57,4 +59,14 @@ export function encodeOperation(operation: BatchOperation): WireOperation {
   }
   operation.op satisfies "delete" | "touch";
   return write;
+}
+
+/** Formats a write's TTL. The node checks its range, but no duration spells Infinity or NaN. */
+export function formatTtl({ ttlMs }: PutOptions): string | undefined {
+  if (typeof ttlMs === "number" && !Number.isFinite(ttlMs)) {
+    throw invalidArgument(
+      `Invalid ttlMs ${ttlMs}: expected a finite number of milliseconds. For no expiry, omit ttlMs`,
+    );
+  }
+  return ttlMs === undefined ? undefined : formatDuration(ttlMs);
 }

@@ -10,7 +10,6 @@ import {
   checkPreconditions,
   encodePatch,
   encodeValue,
-  formatDuration,
   type IncrementOptions,
   isFormType,
   type ItemWithValue,
@@ -37,7 +36,7 @@ import {
   versionAt,
   type WireWriteResult,
 } from "./decode.ts";
-import { encodeOperation } from "./encode.ts";
+import { encodeOperation, formatTtl } from "./encode.ts";
 import type { CallDescription } from "./failover/call.ts";
 import { isUnsafeInPath, keyPath, type Query } from "./paths.ts";
 import type { ApiResponse, RequestMessage } from "./request.ts";
@@ -243,10 +242,6 @@ function describeCall<T>(
         }
       : undefined;
   return { op, key, kind, action, options, level, ttlMs, ifOverwritten, ...parts };
-}
-
-function formatTtl({ ttlMs }: PutOptions): string | undefined {
-  return ttlMs === undefined ? undefined : formatDuration(ttlMs);
 }
 
 function preconditionHeaders({ ifMatch, ifNoneMatch }: Preconditions): Record<string, string> {

@@ -74,6 +74,24 @@ describe("Automatic batching @slow", function () {
     await cluster.close();
   });
 
+  it("names a TTL that is not finite, and the remedy, on every path", async () => {
+    for (const ttlMs of [Infinity, -Infinity]) {
+      const calls = [batching, plain].flatMap((client) => [
+        () => client.put("ttl", 1, { ttlMs }),
+        () => client.touch("ttl", { ttlMs }),
+        () => client.increment("ttl", { ttlMs }),
+        () => client.patch("ttl", {}, { ttlMs }),
+        () => client.update("ttl", () => 1, { ttlMs }),
+        () => client.batch([{ op: "put", key: "ttl", value: 1, ttlMs }]),
+        () => client.transaction([{ op: "put", key: "ttl", value: 1, ttlMs }]),
+      ]);
+      const message = new RegExp(`Invalid ttlMs ${ttlMs}: .* omit ttlMs`);
+      for (const call of calls) {
+        await assert.rejects(call, { code: "invalid-argument", message }, String(call));
+      }
+    }
+  });
+
   it("gives concurrent calls the results of the same calls made one at a time", async () => {
     const step = fc.record({
       name: fc.constantFrom(...Object.keys(CALLS)),
