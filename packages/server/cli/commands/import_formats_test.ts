@@ -70,6 +70,7 @@ describe("dnd import of a list with values", () => {
     "a page": JSON.stringify({ items: entries, prefixes: [] }),
     "indented entries": entries.map((entry) => JSON.stringify(entry, undefined, 2)).join("\n"),
     "an array with an entry on each line": `[\n${toLines(entries).replace("\n", ",\n")}\n]`,
+    "an array that is wrapped": `[${toLines(entries).replace("\n", ",\n")}]`,
     "an array of pages": JSON.stringify([{ items: [] }, { items: entries }]),
   };
 

@@ -7,6 +7,7 @@ import {
   findJsonError,
   type ImportResult,
   invalidArgument,
+  scanJson,
   splitLines,
 } from "@dnd/api";
 import type { Progress } from "../output/progress.ts";
@@ -123,8 +124,11 @@ function checkFirstLine(line: string, lineNumber: number): void {
     return;
   }
 
+  const syntaxError = findJsonError(line);
   const beginsDocument = /^\[\s*(?:[{\]]|$)|^\{$|^\{\s*"items"\s*:/.test(line);
-  if (beginsDocument || items !== undefined) {
+  // The first line of a longer document is not valid by itself, which is no typo.
+  const hasTypo = syntaxError !== undefined && closesDocument(line);
+  if ((beginsDocument && !hasTypo) || items !== undefined) {
     throw invalidArgument(
       `Cannot import: expected one JSON entry per line, but line ${lineNumber} begins with ` +
         `${JSON.stringify(line.slice(0, 40))}. To convert an array, a page of a list or indented ` +
@@ -132,12 +136,19 @@ function checkFirstLine(line: string, lineNumber: number): void {
     );
   }
 
-  const syntaxError = findJsonError(line);
   const reason =
     syntaxError === undefined ? 'has no field "key"' : `is not valid JSON: ${syntaxError}`;
   throw invalidArgument(
     `Cannot import: line ${lineNumber} ${reason}. Each line must be one entry, such as ${EXAMPLE_ENTRY}`,
   );
+}
+
+function closesDocument(line: string): boolean {
+  let isClosed = false;
+  scanJson(line, (start, _end, depth) => {
+    isClosed ||= depth === 1 && "]}".includes(line.charAt(start));
+  });
+  return isClosed;
 }
 
 function parseFields(line: string): { key?: unknown; dnd?: unknown; items?: unknown } {

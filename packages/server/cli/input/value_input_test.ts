@@ -118,6 +118,8 @@ describe("The input of dnd put", () => {
       ["transaction", '[{"op" "get",}]', "position 7"],
       ["import", `\n${entry},\n${entry}`, "line 2 is not valid JSON: it has a trailing comma"],
       ["import", entry.replace("}", ",}"), "line 1 is not valid JSON: it has a trailing comma"],
+      ["import", `[${entry},]`, "not valid JSON: it has a trailing comma"],
+      ["import", `{"items": [${entry},]}`, "not valid JSON: it has a trailing comma"],
       ["import", entry.replace(",", ""), "position 12"],
       ["import", entry.replace("key", "Key"), 'line 1 has no field "key"'],
       ["import", "key,value\na,1", "line 1 is not valid JSON"],
