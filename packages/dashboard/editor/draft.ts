@@ -1,6 +1,7 @@
 // A draft is all that the user has entered for a key. No control writes anything by itself: it
 // changes the draft, and only Save stores that.
 import {
+  findJsonError,
   isJsonType,
   isTextType,
   isWellFormed,
@@ -10,7 +11,6 @@ import {
   TEXT_TYPE,
 } from "@dnd/api";
 import { type EditableText, fromEditableText, toEditableText } from "./editable_text.ts";
-import { findJsonError } from "./format_json.ts";
 
 /** A value with its media type. */
 export interface Content {
@@ -86,6 +86,10 @@ export function typeOf(draft: Draft): string {
 
 /** JSON with a typo is still JSON. As text, it would be stored without a word. */
 function inferType(text: string): string {
+  // A commit hash such as `12e3456` is no number, because parsers would read it as infinite.
+  if (Math.abs(Number(text)) === Infinity) {
+    return TEXT_TYPE;
+  }
   return /^\s*[{["]/.test(text) || findJsonError(text) === undefined ? JSON_TYPE : TEXT_TYPE;
 }
 

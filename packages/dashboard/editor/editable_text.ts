@@ -1,7 +1,7 @@
 // Converts between a stored value and the content of a text area, so that an edit changes no byte
 // but those that the user has edited. A value for which that is impossible has no editable text.
-import { decodeUtf8, isJsonType, isTextType } from "@dnd/api";
-import { compactJson, findJsonError, formatJson } from "./format_json.ts";
+import { decodeUtf8, findJsonError, isJsonType, isTextType } from "@dnd/api";
+import { compactJson, formatJson } from "./format_json.ts";
 
 const LINE_ENDING = /\r\n|\r|\n/g;
 

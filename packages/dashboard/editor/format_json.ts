@@ -37,13 +37,3 @@ export function formatJson(text: string): string {
     }
   });
 }
-
-/** Returns the parser's error message, or undefined if the text is valid JSON. */
-export function findJsonError(text: string): string | undefined {
-  try {
-    JSON.parse(text);
-    return undefined;
-  } catch (error) {
-    return (error as Error).message;
-  }
-}
