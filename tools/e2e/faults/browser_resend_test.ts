@@ -1,5 +1,6 @@
 // Chromium sends a request again if a reused connection closes before the response. A proxy closes
 // one after the node has applied a write, and the test writes the key before the resend arrives.
+import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { createServer, request as forward, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -14,7 +15,15 @@ import { useNodeProcesses } from "../support/fixtures.ts";
 declare const dnd: Client;
 
 const SCRIPT = `import { createClient } from "@dnd/client";
-  globalThis.dnd = createClient({ urls: [location.origin] });`;
+  globalThis.dnd = createClient({ urls: [location.origin], timeoutMs: 90_000 });`;
+
+/** Concurrent updates of a key share a round. */
+const CONCURRENCY = 50;
+
+function createUuidV7(): string {
+  const time = Date.now().toString(16).padStart(12, "0");
+  return `${time.slice(0, 8)}-${time.slice(8)}-7${randomUUID().slice(15)}`;
+}
 
 describe("A client in Chromium", function () {
   const node = useNodeProcesses(this).define("node");
@@ -23,8 +32,8 @@ describe("A client in Chromium", function () {
   let proxy: Server | undefined;
   /** Runs after the next write has been applied, whose response is then lost. */
   let beforeResend: (() => Promise<unknown>) | undefined;
-  /** While that runs, the client's own repeats get no response. */
-  let isInterrupted = false;
+  /** While that runs, the client's own repeats wait. */
+  let interruption: Promise<unknown> | undefined;
   let writeUrls: string[];
 
   before(async function () {
@@ -39,13 +48,14 @@ describe("A client in Chromium", function () {
 
       const isWrite = method !== "GET" && method !== "HEAD";
       writeUrls.push(...(isWrite ? [url] : []));
-      if (isWrite && isInterrupted) {
+      if (isWrite && interruption !== undefined) {
+        void interruption.then(() => request.socket.destroy());
         return;
       }
       const interrupt = isWrite ? beforeResend : undefined;
       if (interrupt !== undefined) {
         beforeResend = undefined;
-        isInterrupted = true;
+        interruption = once(response, "close");
       }
       const upstream = forward(node.url + url, { method, headers }, (answer) => {
         if (interrupt === undefined) {
@@ -54,7 +64,7 @@ describe("A client in Chromium", function () {
         }
         answer.resume();
         void interrupt().finally(() => {
-          isInterrupted = false;
+          interruption = undefined;
           request.socket.destroy();
         });
       });
@@ -84,6 +94,21 @@ describe("A client in Chromium", function () {
     expect(writeUrls.filter((url) => url === writeUrls[0])).to.have.length(2);
   }
 
+  /** Increments a key without the client, which would acknowledge most of the receipts. */
+  async function leaveReceipts(key: string, count: number): Promise<void> {
+    const increment = async () => {
+      const response = await fetch(`${node.url}/batch`, {
+        method: "POST",
+        headers: { "content-type": "application/json" },
+        body: JSON.stringify({ ops: [{ op: "increment", key, idempotencyKey: createUuidV7() }] }),
+      });
+      expect(response.status, await response.text()).to.equal(200);
+    };
+    for (let sentCount = 0; sentCount < count; sentCount += CONCURRENCY) {
+      await Promise.all(Array.from({ length: CONCURRENCY }, increment));
+    }
+  }
+
   it("does not overwrite a later write with the resend of a put", async () => {
     let storedVersion: string | undefined;
     beforeResend = async () => {
@@ -104,8 +129,7 @@ describe("A client in Chromium", function () {
   ] as const) {
     it(`counts an increment once that is resent after ${count} others`, async () => {
       const key = `counter/${count}`;
-      beforeResend = () =>
-        Promise.all(Array.from({ length: count }, () => node.client.increment(key)));
+      beforeResend = () => leaveReceipts(key, count);
 
       const result = await page.evaluate(
         (name) =>
