@@ -90,7 +90,7 @@ describe("the pages", () => {
       for (const fileName of MARKDOWN_FILES) {
         // The flags of a command such as `node --watch` are not dnd's.
         const codeSpans = inlineCodeOf(readMarkdown(fileName)).filter(
-          (code) => !/^`?(node|helm|kubectl) /.test(code),
+          (code) => !/^`?(node|npm|yarn|bun|helm|kubectl) /.test(code),
         );
         const names = codeSpans.flatMap((code) => code.match(pattern) ?? []);
         const unknownNames = names.filter((name) => !reference.includes(name));

@@ -19,7 +19,10 @@ describe("@dnd/client/session without express-session", () => {
 
     const scope = join(directory, "node_modules", "@dnd");
     await mkdir(scope, { recursive: true });
-    await symlink(new URL("..", import.meta.resolve("@dnd/api")), join(scope, "api"), "junction");
+    for (const name of ["api", "async"]) {
+      const target = new URL("..", import.meta.resolve(`@dnd/${name}`));
+      await symlink(target, join(scope, name), "junction");
+    }
 
     const entryPoint = pathToFileURL(join(directory, "session.js"));
     adapters = (await import(entryPoint.href)) as typeof SessionModule;
