@@ -61,7 +61,7 @@ export async function update(
   ticket: UpdateTicket,
   options: UpdateOptions,
 ): Promise<RunResult<unknown>> {
-  const { placement, events } = context;
+  const { placement } = context;
   const { w, maxValueBytes = Infinity } = options;
   const { attempt, arrivalTime } = ticket;
   const [{ key }] = run;
@@ -102,11 +102,7 @@ export async function update(
     const { status, outcome, entry } = result;
     isContended ||= result.contendedKeys.has(key);
     if (status === "refused") {
-      const reason = (outcome as PromiseRejectedResult).reason as DndError;
-      if (reason.code !== "outdated") {
-        events.emit("overdueWrite");
-      }
-      throw reason;
+      throw (outcome as PromiseRejectedResult).reason;
     }
     repeatCount += Number(status === "repeated" && attempt === undefined);
 

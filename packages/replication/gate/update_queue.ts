@@ -208,7 +208,10 @@ export class UpdateQueue {
     }
 
     const results = await this.#decide(rest, signal).then(
-      (decided) => resultsOf(rest, decided),
+      (decided) => {
+        decided.results.filter(isOverdue).forEach(() => this.#context.events.emit("overdueWrite"));
+        return resultsOf(rest, decided);
+      },
       (error: unknown) => this.#decideRest(rest, failuresOf(rest, error), signal),
     );
     return failures.map((failure) => failure ?? (results.shift() as BatchResults[number]));
@@ -277,6 +280,14 @@ function resultsOf(commands: readonly QueuedCommand[], decided: Decided): BatchR
   }
   return results.map((result) =>
     result.status === "deferred" ? DEFERRED : { committed, acked, contendedKeys, ...result },
+  );
+}
+
+/** A command is refused either by its ticket, or because its idempotency key is outdated. */
+function isOverdue(result: Decided["results"][number]): boolean {
+  return (
+    result.status === "refused" &&
+    !hasCode((result.outcome as PromiseRejectedResult).reason, "outdated")
   );
 }
 

@@ -55,11 +55,11 @@ describe("A stock of 500 that gets 600 simultaneous purchases through five nodes
     await victim.client.put(KEY, STOCK, { w: "all" });
   });
 
-  for (const [fault, strike, recover] of [
-    ["crashes", () => victim.kill(), () => victim.start()],
-    ["hangs", () => victim.pause(), () => victim.resume()],
+  for (const [fault, strike, recover, tag] of [
+    ["crashes", () => victim.kill(), () => victim.start(), ""],
+    ["hangs", () => victim.pause(), () => victim.resume(), " @slow"],
   ] as const) {
-    it(`sells each item once if a replica ${fault} before it has answered`, async () => {
+    it(`sells each item once if a replica ${fault} before it has answered${tag}`, async () => {
       // Lose the answer to the first purchases, and delay their repeat until all others are done.
       // The repeat then needs the oldest receipts of the burst.
       let hasStruck = false;

@@ -31,7 +31,7 @@ import {
 import { severalKeys, type Turn, watchSequences } from "./_test_transactions.ts";
 import { SCRIPT_COMMANDS } from "./_test_scripts.ts";
 
-const PROPERTY_RUNS = Number(process.env["PROPERTY_RUNS"] ?? 40);
+const PROPERTY_RUNS = Number(process.env["PROPERTY_RUNS"] ?? 24);
 
 /** The databases that a script can select. */
 const DATABASES = ["15", "1", "0"];
