@@ -204,9 +204,13 @@ const rules = [
   {
     name: "no-unresolvable",
     comment: "The import does not resolve. If it names a workspace package, build that first.",
-    // These import tools that are installed on demand.
+    // These import tools that are installed on demand, or fail to resolve on purpose.
     from: {
-      pathNot: ["^tools/on_demand/", "^packages/protocol/scripts/"],
+      pathNot: [
+        "^tools/on_demand/",
+        "^packages/protocol/scripts/",
+        "^tools/git_package/unbuilt[.]js$",
+      ],
     },
     to: { couldNotResolve: true },
   },
