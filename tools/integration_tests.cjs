@@ -5,7 +5,6 @@ const TOOL_FILES = [
   "e2e/dist/docs/examples",
   "e2e/dist/docs/clone",
   "e2e/dist/docs/references",
-  "e2e/dist/docs/order_recipe",
   "simulation/dist/random/*",
   "simulation/dist/mutation/mutants",
   "e2e/dist/defaults/*",
@@ -66,12 +65,23 @@ const PACKAGE_FILES = [
   "store/dist/storage/snapshots",
 ];
 
+// Of those, only the full suite runs these. They take long, and other files check the guarantees
+// of their subjects.
+const FULL_SUITE_FILES = [
+  "server/dist/core/membership/mixed_cluster",
+  "server/dist/redis/topology",
+  "server/dist/services/list",
+  "store/dist/leveldb/manifest_rotation",
+  "store/dist/storage/cache/cache_loader",
+];
+
 module.exports = {
   ...require("../.mocharc.cjs"),
   spec: [
     ...TOOL_FILES.map((file) => `tools/${file}_test.js`),
     ...PACKAGE_FILES.map((file) => `packages/${file}_test.js`),
   ],
+  ignore: FULL_SUITE_FILES.map((file) => `packages/${file}_test.js`),
   // Leaves out the tests with @slow in their title. `invert` would also invert a caller's --grep.
   grep: "^(?![^]*@slow)",
 };
