@@ -1,6 +1,6 @@
 import { callbackify } from "node:util";
 import { type Callback, ExpressStore, type SessionData } from "./express_store.ts";
-import { type SessionOptions, SessionStorage } from "./session_storage.ts";
+import { type SessionOptions, type SessionOrigin, SessionStorage } from "./session_storage.ts";
 
 /** The fields that express-session adds to a request. */
 interface SessionRequest {
@@ -22,8 +22,8 @@ export class DndStore extends ExpressStore {
   readonly #storage: SessionStorage;
   /** When each session object that was loaded, and not saved since, expires in the store. */
   readonly #expiries = new WeakMap<object, number | undefined>();
-  /** The id under which each session object was loaded. */
-  readonly #loadedIds = new WeakMap<object, unknown>();
+  /** The id under which each request's session object is in the store, and how it got there. */
+  readonly #stored = new WeakMap<object, { id: unknown; origin: SessionOrigin }>();
   /** For each request whose session was not found, the id in its cookie, by its new id. */
   readonly #replacedIds = new Map<string, string>();
   readonly #endedRequests = new FinalizationRegistry<string>((id) => this.#replacedIds.delete(id));
@@ -63,15 +63,14 @@ export class DndStore extends ExpressStore {
   /** express-session calls this for each session that it has loaded, but not for a new one. */
   override createSession<Session>(request: object, data: SessionData): Session {
     const session = super.createSession<Session & { id: unknown }>(request, data);
-    this.#loadedIds.set(session, session.id);
+    this.#stored.set(session, { id: session.id, origin: "loaded" });
     this.#expiries.set(session, this.#expiries.get(data));
     return session;
   }
 
   set(id: string, session: SessionData, callback: Callback = noop): void {
     this.#expiries.delete(session);
-    const options = { ttlMs: cookieTtlMs(session), wasLoaded: this.#loadedIds.get(session) === id };
-    callbackify(() => this.#storage.set(id, session, options))(callback);
+    callbackify(() => this.#save(id, session))(callback);
   }
 
   /**
@@ -112,13 +111,26 @@ export class DndStore extends ExpressStore {
     return item?.value;
   }
 
+  async #save(id: string, session: SessionData): Promise<void> {
+    const origin = this.#originOf(id, session);
+    await this.#storage.set(id, session, { ttlMs: cookieTtlMs(session), origin });
+    if (origin === "new" && belongsToRequest(session)) {
+      this.#stored.set(session, { id, origin: "saved" });
+    }
+  }
+
+  #originOf(id: string, session: SessionData): SessionOrigin {
+    const stored = this.#stored.get(session);
+    return stored?.id === id ? stored.origin : "new";
+  }
+
   async #renewIfNeeded(id: string, session: SessionData): Promise<void> {
     const ttlMs = cookieTtlMs(session);
     if (this.#storage.needsRenewal(this.#expiries.get(session), ttlMs)) {
       // A change of the cookie alone, such as a longer `maxAge`, does not make the library save.
       const changes = { cookie: session.cookie };
-      const wasLoaded = this.#loadedIds.get(session) === id;
-      await this.#storage.renew(id, session, { changes, ttlMs, wasLoaded });
+      const origin = this.#originOf(id, session);
+      await this.#storage.renew(id, session, { changes, ttlMs, origin });
     }
   }
 }
@@ -132,8 +144,14 @@ function cookieTtlMs(session: SessionData): number | undefined {
 
   // The library restarts the lifetime of a request's session when it responds. Until then, the date
   // may have passed already, or stem from the clock of another server.
-  const belongsToRequest = "resetMaxAge" in session && typeof originalMaxAge === "number";
-  return belongsToRequest ? originalMaxAge : new Date(expires).getTime() - Date.now();
+  return belongsToRequest(session) && typeof originalMaxAge === "number"
+    ? originalMaxAge
+    : new Date(expires).getTime() - Date.now();
+}
+
+/** Tells the library's `Session` from plain data, which an application has passed to the store. */
+function belongsToRequest(session: SessionData): boolean {
+  return "resetMaxAge" in session;
 }
 
 function noop(): void {}

@@ -88,10 +88,10 @@ export default class KeyvDnd extends EventEmitter {
   #defineNamespace(): void {
     let current: string | undefined;
     const set = (namespace: string | undefined) => {
-      if (this.#keyv6Count > 1 && current !== undefined && namespace !== current) {
+      if (this.#keyv6Count > 1 && namespace !== current) {
         throw invalidArgument(
-          `Cannot use one adapter for the namespaces ${JSON.stringify(current)} and ` +
-            `${JSON.stringify(namespace)}. Give each Keyv instance its own KeyvDnd`,
+          `Cannot use one adapter for the namespaces ${JSON.stringify(current ?? "")} and ` +
+            `${JSON.stringify(namespace ?? "")}. Give each Keyv instance its own KeyvDnd`,
         );
       }
       current = namespace;

@@ -1,4 +1,4 @@
-import { type SessionOptions, SessionStorage } from "./session_storage.ts";
+import { type SessionOptions, type SessionOrigin, SessionStorage } from "./session_storage.ts";
 import { MAX_TTL_MS } from "./ttl.ts";
 
 /** The last argument of each store method. `ctx` is the Koa context of the request. */
@@ -22,12 +22,25 @@ interface SessionLifetime {
   _maxAge?: number;
 }
 
-/** A session as a request has loaded it. */
-interface LoadedSession {
-  id: string;
-  /** Undefined once the request has saved a change. */
-  content: string | undefined;
-  expiresAt: number | undefined;
+/** A session that a request has loaded or saved. */
+interface KnownSession {
+  origin: SessionOrigin;
+  /**
+   * What the request has loaded, until it saves a change. koa-session calls `set` both to save and
+   * to renew, and its flag `changed` cannot tell them apart: it is also false for a forced save.
+   */
+  content?: string;
+  expiresAt?: number | undefined;
+}
+
+/** What the store remembers about a request. */
+interface RequestState {
+  sessions: Map<string, KnownSession>;
+  /**
+   * If a request's session has expired, koa-session gives it a new id. A logout must also end the
+   * old one, which a slower request would otherwise save again.
+   */
+  expiredIds: Set<string>;
 }
 
 /**
@@ -40,19 +53,20 @@ interface LoadedSession {
  */
 export function koaStore(options: SessionOptions): KoaStore {
   const storage = new SessionStorage(options);
-  // koa-session calls `set` both to save changes and to renew an unchanged session. Its `changed`
-  // flag cannot tell them apart, because it is also false for a forced save. The store therefore
-  // remembers what each request has loaded, and compares the session with that.
-  const loadedByRequest = new WeakMap<object, LoadedSession>();
-  // If a request's session has expired, koa-session gives it a new id. A logout must also end the
-  // old one, which a slower request would otherwise save again.
-  const requestedIds = new WeakMap<object, string>();
+  const requests = new WeakMap<object, RequestState>();
+
+  function stateOf({ ctx = {} }: KoaStoreCall = {}): RequestState {
+    const state = requests.get(ctx) ?? { sessions: new Map(), expiredIds: new Set() };
+    requests.set(ctx, state);
+    return state;
+  }
 
   return {
-    async get(id, _maxAge, { ctx = {} } = {}) {
-      requestedIds.set(ctx, id);
+    async get(id, _maxAge, call) {
+      const { sessions, expiredIds } = stateOf(call);
       const item = await storage.get<SessionLifetime>(id);
       if (!item?.value) {
+        expiredIds.add(id);
         return undefined;
       }
 
@@ -62,38 +76,41 @@ export function koaStore(options: SessionOptions): KoaStore {
         session._expire = storage.toLocalTime(session._expire);
       }
       const expiresAt = session._expire ?? item.expiresAt;
-      loadedByRequest.set(ctx, { id, content: contentOf(session), expiresAt });
+      if (expiresAt !== undefined && expiresAt <= Date.now()) {
+        expiredIds.add(id);
+      }
+      sessions.set(id, { origin: "loaded", content: contentOf(session), expiresAt });
       return session;
     },
 
-    async set(id, data, maxAge, { ctx = {} } = {}) {
+    async set(id, data, maxAge, call) {
       const session: SessionLifetime = { ...(data as object) };
       if (typeof session._expire === "number") {
         session._expire = await storage.toClusterTime(id, session._expire);
       }
 
       const ttlMs = typeof maxAge === "number" ? maxAge : undefined;
-      const loaded = loadedByRequest.get(ctx);
-      if (loaded?.id !== id) {
-        return storage.set(id, session, { ttlMs, wasLoaded: false });
-      }
-      if (loaded.content !== contentOf(session)) {
-        loaded.content = undefined;
-        return storage.set(id, session, { ttlMs, wasLoaded: true });
+      const { sessions } = stateOf(call);
+      const known = sessions.get(id);
+      if (known?.content !== contentOf(session)) {
+        await storage.set(id, session, { ttlMs, origin: known?.origin ?? "new" });
+        sessions.set(id, { origin: known?.origin ?? "saved" });
+        return;
       }
 
       const { _expire, _maxAge } = session;
       // `_expire` can be further off than any TTL.
-      const lifetimeEnd = loaded.expiresAt && Math.min(loaded.expiresAt, Date.now() + MAX_TTL_MS);
+      const lifetimeEnd = known.expiresAt && Math.min(known.expiresAt, Date.now() + MAX_TTL_MS);
       if (storage.needsRenewal(lifetimeEnd, _maxAge)) {
-        await storage.renew(id, session, { changes: { _expire }, ttlMs, wasLoaded: true });
+        await storage.renew(id, session, { changes: { _expire }, ttlMs, origin: known.origin });
       }
     },
 
-    async destroy(id, { ctx = {} } = {}) {
-      const ids = new Set([id, requestedIds.get(ctx) ?? id]);
-      loadedByRequest.delete(ctx);
-      await Promise.all([...ids].map((each) => storage.destroy(each)));
+    async destroy(id, call) {
+      const { sessions, expiredIds } = stateOf(call);
+      sessions.delete(id);
+      await Promise.all([...new Set([id, ...expiredIds])].map((each) => storage.destroy(each)));
+      expiredIds.clear();
     },
   };
 }

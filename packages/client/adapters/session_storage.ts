@@ -56,10 +56,12 @@ export interface StoredSession<Session> {
   expiresAt: number | undefined;
 }
 
+/** Whether a request has found its session, has created and already saved it, or neither. */
+export type SessionOrigin = "loaded" | "saved" | "new";
+
 interface SaveOptions {
   ttlMs: number | undefined;
-  /** Whether the request has found the session under this id, and not created it. */
-  wasLoaded: boolean;
+  origin: SessionOrigin;
 }
 
 interface RenewalOptions extends SaveOptions {
@@ -106,23 +108,31 @@ export class SessionStorage {
     return time + (await this.#clockOffset.measure(this.#key(id)));
   }
 
-  /**
-   * Saves a session, unless it was loaded earlier and has been destroyed since. That condition
-   * needs a majority, so the level `one` goes without it.
-   */
-  async set(id: string, session: unknown, { ttlMs, wasLoaded }: SaveOptions): Promise<void> {
+  /** Saves a session, unless it has been destroyed since the request loaded or last saved it. */
+  async set(id: string, session: unknown, { ttlMs, origin }: SaveOptions): Promise<void> {
     if (isOver(ttlMs)) {
       return this.destroy(id);
     }
 
     const options = this.#writeOptions(ttlMs);
-    if (!wasLoaded || this.#consistency === "one" || this.#consistency === 1) {
+    if (!this.#checksForLogout(origin)) {
       return this.#put(id, session, options);
     }
     const isSaved = await succeeds(this.#put(id, session, { ...options, ifMatch: "*" }));
     if (!isSaved && !(await this.#wasDestroyed(id))) {
       await this.#put(id, session, options);
     }
+  }
+
+  /**
+   * The check needs a majority. The level `one` therefore goes without it, and so does a login at
+   * `prefer-quorum`, which may save its new session twice.
+   */
+  #checksForLogout(origin: SessionOrigin): boolean {
+    if (origin === "new" || this.#consistency === "one" || this.#consistency === 1) {
+      return false;
+    }
+    return origin === "loaded" || this.#consistency !== "prefer-quorum";
   }
 
   /**
@@ -142,7 +152,7 @@ export class SessionStorage {
    * fail the request, because the next one renews the session again.
    */
   async renew(id: string, session: unknown, renewal: RenewalOptions): Promise<void> {
-    const { changes, ttlMs, wasLoaded } = renewal;
+    const { changes, ttlMs, origin } = renewal;
     const options = { ...this.#writeOptions(ttlMs), timeoutMs: RENEWAL_TIMEOUT_MS };
     try {
       if (isOver(ttlMs)) {
@@ -151,7 +161,7 @@ export class SessionStorage {
 
       const patch = new TextEncoder().encode(JSON.stringify(changes));
       const patching = this.#client.patch(this.#key(id), patch, { ...options, ifMatch: "*" });
-      if (!(await succeeds(patching)) && wasLoaded && !(await this.#wasDestroyed(id))) {
+      if (!(await succeeds(patching)) && origin !== "new" && !(await this.#wasDestroyed(id))) {
         await succeeds(this.#put(id, session, { ...options, ifMatch: null }));
       }
     } catch (error) {

@@ -104,6 +104,20 @@ describe("DndStore", () => {
     expect((await app.get("/", cookie)).body).to.equal("");
   });
 
+  it("does not undo a logout by saving a new session for the second time", async () => {
+    using app = await startApp();
+    custom = async (request) => {
+      request.session.user = USER;
+      await new Promise((resolve) => request.session.save(resolve));
+      await fixture.client.deletePrefix("session/");
+      request.session.user = "Jill";
+    };
+
+    const { cookie } = await app.get("/custom");
+
+    expect((await app.get("/", cookie)).body).to.equal("");
+  });
+
   describe("with a session that expires while its request runs", () => {
     const expire = () => expireSessions(fixture.client);
     const logOut = (request: Request) =>

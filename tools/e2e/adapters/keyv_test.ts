@@ -52,6 +52,17 @@ describe("KeyvDnd that several instances of Keyv 6 share", () => {
 
     expect(await new Keyv6({ store, namespace: "pages" }).get("a")).to.equal("A");
   });
+
+  it("refuses a namespace after an instance without one, which would lose its keys", async () => {
+    const Keyv6 = requireOtherHost<{ Keyv: typeof Keyv }>("keyv").Keyv;
+    const store = new KeyvDnd(fixture.client);
+    const plain = new Keyv6({ store });
+    await plain.set("a", "A");
+
+    expect(() => new Keyv6({ store, namespace: "users" })).to.throw("its own KeyvDnd");
+
+    expect(await plain.get("a")).to.equal("A");
+  });
 });
 
 describe("KeyvDnd with Keyv 6", () => {

@@ -167,6 +167,34 @@ function testKoaStore(loadHost: () => { Koa: typeof Koa; createSession: typeof c
     expect((await app.get("/", cookie)).body).to.equal("");
   });
 
+  it("keeps the session of a request that reads and ends another one", async () => {
+    const store = koaStore({ client: fixture.client });
+    const call = { ctx: {} };
+    await store.set("admin", { user: USER }, HOUR_MS);
+    await store.set("other", { user: "Jill" }, HOUR_MS);
+
+    await store.get("admin", HOUR_MS, call);
+    await store.destroy("other", call);
+    await store.get("other", HOUR_MS, call);
+    expect(await store.get("admin")).to.deep.equal({ user: USER });
+
+    // The request still must not undo its own user's logout.
+    await store.destroy("admin");
+    await store.set("admin", { user: USER, visits: 1 }, HOUR_MS, call);
+    expect(await storedSessions()).to.deep.equal([]);
+  });
+
+  it("does not undo a logout by saving a new session for the second time", async () => {
+    const store = koaStore({ client: fixture.client });
+    const call = { ctx: {} };
+    await store.set("id", { user: USER }, HOUR_MS, call);
+
+    await store.destroy("id");
+    await store.set("id", { user: USER, visits: 1 }, HOUR_MS, call);
+
+    expect(await storedSessions()).to.deep.equal([]);
+  });
+
   it("renews a rolling session that expires during its request", async () => {
     using app = await startApp({ rolling: true, maxAge: HOUR_MS });
     const { cookie } = await app.get("/login");
