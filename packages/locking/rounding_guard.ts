@@ -23,12 +23,16 @@ export class RoundingGuard {
   readonly #rounded = new Map<string, string>();
   /** The stored integers, by the digits that `String()` or `BigInt()` gives for the rounded one. */
   readonly #roundedDigits = new Map<string, string>();
+  /** The JSON that has been read. */
+  readonly #documents: string[] = [];
 
   /** Decodes stored bytes, and remembers the numbers that this rounds. */
   decode(bytes: Uint8Array, contentType: string): unknown {
     const value = decodeValue(bytes, contentType);
     if (isJsonType(contentType) && !isBytes(value)) {
-      for (const literal of inexactNumbersOf(decodeUtf8(bytes) ?? "")) {
+      const json = decodeUtf8(bytes) ?? "";
+      this.#documents.push(json);
+      for (const literal of inexactNumbersOf(json)) {
         if (!ZERO_PATTERN.test(literal)) {
           this.#remember(literal);
         }
@@ -75,6 +79,21 @@ export class RoundingGuard {
       refuseIfRounded(key, number, this.#rounded);
     });
     this.#checkDigits(key, json);
+    this.#checkComputed(key, json);
+  }
+
+  /** After a large integer was rounded, a new one may have been computed from it, as in a sum. */
+  #checkComputed(key: string, json: string): void {
+    const [stored] = this.#roundedDigits.values();
+    if (stored === undefined) {
+      return;
+    }
+
+    const read = new Set(this.#documents.flatMap(largeNumbersOf));
+    const computed = largeNumbersOf(json).find((number) => !read.has(number));
+    if (computed !== undefined) {
+      refuse(key, `a read has rounded ${stored}, so ${computed} may be inexact too`);
+    }
   }
 
   #checkDigits(key: string, text: string): void {
@@ -89,9 +108,25 @@ export class RoundingGuard {
 function refuseIfRounded(key: string, number: string, rounded: ReadonlyMap<string, string>): void {
   const stored = rounded.get(number);
   if (stored !== undefined) {
-    const message =
-      `Cannot write ${JSON.stringify(key)}: a read has rounded ${stored} to ${number}. ` +
-      "Use patch() with only the fields that change, or read with the option raw";
-    throw new DndError("invalid-argument", message, { outcome: "not-applied" });
+    refuse(key, `a read has rounded ${stored} to ${number}`);
   }
+}
+
+function refuse(key: string, reason: string): never {
+  const message =
+    `Cannot write ${JSON.stringify(key)}: ${reason}. ` +
+    "Use patch() with only the fields that change, or read with the option raw";
+  throw new DndError("invalid-argument", message, { outcome: "not-applied" });
+}
+
+/** Returns the numbers of JSON text that lie beyond the integers which a double holds exactly. */
+function largeNumbersOf(json: string): number[] {
+  const numbers: number[] = [];
+  scanJson(json, (start, end) => {
+    const number = Number(json.slice(start, end));
+    if (Math.abs(number) > Number.MAX_SAFE_INTEGER) {
+      numbers.push(number);
+    }
+  });
+  return numbers;
 }

@@ -279,6 +279,22 @@ export function describeUpdate(subject: () => KeyValue): void {
       assert.deepEqual(await dnd.get(key), { id: "1234567890123456789" });
     });
 
+    it("refuses a number that was computed from a rounded one", async () => {
+      const dnd = subject();
+      const key = "update/rounded/sum";
+      const text = '{"cents":9007199254740993,"limit":1e21}';
+      await dnd.put(key, text, { contentType: "application/json" });
+      type Account = { cents: number; limit: number };
+
+      await assert.rejects(
+        dnd.update<Account>(key, (old) => ({ cents: (old?.cents ?? 0) + 10, limit: 0 })),
+        { code: "invalid-argument", message: /rounded 9007199254740993/ },
+      );
+
+      await dnd.update<Account>(key, (old) => ({ cents: 0, limit: old?.limit ?? 0 }));
+      assert.deepEqual(await dnd.get(key), { cents: 0, limit: 1e21 });
+    });
+
     it("accepts numbers that are only spelled differently afterwards", async () => {
       const text = "[1.50, 2e3, -0.0, 9007199254740992]";
       await subject().put("update/spelling", text, { contentType: "application/json" });
