@@ -8,6 +8,16 @@ import { defaultToStandardInput, isStandardInput, openInput } from "./standard_i
 const UTF16_MARKS = ["fffe", "feff"];
 
 /**
+ * The starts of an object or an array, also with the quotes that a shell, Python or a word
+ * processor leaves. They do not match `[INFO] started`, `[1] Dynamo` or `{name} has joined`.
+ */
+const JSON_START_PATTERNS = [
+  /^[\s[]*[[{]\s*\\?["'“‘]/,
+  /^[\s[]*\{\s*\w+\s*:/,
+  /^\s*\[[\s[]*(-?[\d.]+|true|false|null)\s*,[^\]]*(\]\s*(,|\]|$)|$)/,
+];
+
+/**
  * Returns the bytes of the argument, of `--file`, or of standard input.
  *
  * @throws {DndError} `invalid-argument` if there is no value, or more than one
@@ -68,10 +78,11 @@ function isUtf16(bytes: Uint8Array, text: string): boolean {
   return hasMark || (/^\0?[{[]\0/.test(text) && hasJsonSyntax(text.replaceAll("\0", "")));
 }
 
-/** Lines of JSON also start like a document, but their first line is complete. */
+/** Lines of JSON also start like a document, but their first two lines are complete. */
 function isMeantAsJson(text: string, file = ""): boolean {
-  const [firstLine = ""] = text.trimStart().split("\n", 1);
-  const startsLikeJson = /^[\s[]*\{\s*"/.test(text) && !hasJsonSyntax(firstLine);
+  const firstLines = text.trim().split(/\n\s*/, 2);
+  const startsLikeJson =
+    JSON_START_PATTERNS.some((pattern) => pattern.test(text)) && !firstLines.every(hasJsonSyntax);
   const withoutTrailingCommas = text.replace(/,(?=\s*[\]}])/g, "");
   return /\.json$/i.test(file) || startsLikeJson || hasJsonSyntax(withoutTrailingCommas);
 }
