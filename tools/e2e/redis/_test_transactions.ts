@@ -26,13 +26,15 @@ export interface Turn {
 }
 
 const KEYS = ["a", "b", "c"];
+const EXCESSIVE_COUNT = "9";
 const key = oneOf(...KEYS);
 const weight = mostly(smallInteger, oneOf("0.1", "inf", "-inf", "x"));
 
 /** Keys after their number, and options, which may depend on that number. */
 function countedKeys(optionOf: (count: number) => fc.Arbitrary<Command>): fc.Arbitrary<Command> {
   return fc.integer({ min: 1, max: 3 }).chain((count) => {
-    const stated = mostly(oneOf(String(count)), mostly(oneOf(String(count)), oneOf("0", "9", "x")));
+    const wrong = oneOf("0", EXCESSIVE_COUNT, "x");
+    const stated = mostly(oneOf(String(count)), mostly(oneOf(String(count)), wrong));
     return words(stated, ...Array.from({ length: count }, () => key), upTo(2, optionOf(count)));
   });
 }
@@ -92,10 +94,19 @@ function scriptOf(command: fc.Arbitrary<Command>): fc.Arbitrary<Command> {
       oneOf("call", "pcall"),
       fc.array(command.filter(isComparable), { maxLength: 4 }),
     )
-    .map(([name, call, commands]) => [
-      ...[name, RUN_ALL, String(KEYS.length), ...KEYS, call],
-      ...commands.flatMap((each) => [String(each.length), ...each]),
-    ]);
+    .map(([name, call, commands]) => {
+      const keys = [...new Set([...KEYS, ...commands.flatMap(wordsTakenAsKeys)])];
+      return [
+        ...[name, RUN_ALL, String(keys.length), ...keys, call],
+        ...commands.flatMap((each) => [String(each.length), ...each]),
+      ];
+    });
+}
+
+/** An excessive count turns options into keys, and a script must declare every key that it uses. */
+function wordsTakenAsKeys(command: Command): string[] {
+  const hasCount = /^(Z(UNION|INTER|DIFF)|SINTERCARD)/.test(nameOf(command));
+  return hasCount && command.includes(EXCESSIVE_COUNT) ? command.slice(1) : [];
 }
 
 function pipelineOf(filler: fc.Arbitrary<Command>): fc.Arbitrary<Command[]> {
