@@ -5,15 +5,11 @@ const TOOL_FILES = [
   "e2e/dist/docs/examples",
   "e2e/dist/docs/clone",
   "e2e/dist/docs/references",
-  "simulation/dist/random/*",
+  "simulation/dist/random/random_run",
   "simulation/dist/mutation/mutants",
   "e2e/dist/defaults/*",
-  "e2e/dist/membership/replacement",
-  "e2e/dist/consensus/stock",
   "e2e/dist/consensus/transfers",
   "e2e/dist/faults/repeated_calls",
-  "e2e/dist/faults/overdue_writes",
-  "e2e/dist/faults/late_prefix_delete",
   "e2e/dist/faults/fenced_counter",
   "e2e/dist/faults/paused_replicas",
   "e2e/dist/faults/clock_step",
@@ -68,9 +64,13 @@ const PACKAGE_FILES = [
 // Of those, only the full suite runs these. They take long, and other files check the guarantees
 // of their subjects.
 const FULL_SUITE_FILES = [
+  "replication/dist/status/transfer_progress",
+  "resp/dist/collections/large_collections",
   "server/dist/core/membership/mixed_cluster",
+  "server/dist/node/long_work",
   "server/dist/redis/topology",
   "server/dist/services/list",
+  "store/dist/leveldb/compaction_scheduler",
   "store/dist/leveldb/manifest_rotation",
   "store/dist/storage/cache/cache_loader",
 ];

@@ -201,7 +201,7 @@ describe("A script", () => {
       await Promise.all(hostile);
     });
 
-    it("runs in turns with an endless script on each connection of a pool", async () => {
+    it("runs in turns with an endless script on each connection of a pool @slow", async () => {
       await send(INCREMENT, ["script", "load", LOOP]);
       host.keyspace.intercept = () => setTimeout(2);
       const pool = Array.from({ length: 8 }, () => connect(host)(["eval", LOOP, "0"]));
@@ -214,8 +214,8 @@ describe("A script", () => {
 
     for (const [where, keysOf] of Object.entries({
       "one key": () => ["1", "hot"],
-      "distinct keys": (index: number) => ["1", `key${index}`],
-      "no key": () => ["0"],
+      "distinct keys @slow": (index: number) => ["1", `key${index}`],
+      "no key @slow": () => ["0"],
     })) {
       it(`runs in turns with a pipeline of endless scripts on ${where}`, async () => {
         const loops = Array.from({ length: 8 }, (_, index) => ["eval", LOOP, ...keysOf(index)]);

@@ -15,7 +15,7 @@ describe("DBSIZE among many tombstones", () => {
   const startNode = useRedisNodes();
   afterEach(() => mock.reset());
 
-  it("reads the index only if the values are large", async () => {
+  it("reads the index only if the values are large @slow", async () => {
     const { node, connect } = await startNode();
     const client = connect();
     const keys = Array.from({ length: 1_200 }, (_, index) => `key${index}`);

@@ -100,6 +100,9 @@ async function snapshotUnchecked(map: VersionedMap): Promise<string> {
 
 describe("The check of a snapshot's rows", () => {
   for (const [title, damage, key, survives] of DAMAGES) {
+    // For every commit, the first test tries each damage, and the others only a corrupted row.
+    const tag = title.includes("corrupted") ? "" : " @slow";
+
     describe(`with ${title}`, () => {
       it("fails the snapshot, and reports the partition", async () => {
         await using map = await openDamaged(damage);
@@ -116,7 +119,7 @@ describe("The check of a snapshot's rows", () => {
         }
       });
 
-      it("keeps another map from installing the files", async () => {
+      it(`keeps another map from installing the files${tag}`, async () => {
         await using source = await openDamaged(damage);
         await using target = await VersionedMap.open();
         const snapshot = await transferSnapshot(source, target);
@@ -129,7 +132,7 @@ describe("The check of a snapshot's rows", () => {
         );
       });
 
-      it("salvages only current values, and reports a lost one", async () => {
+      it(`salvages only current values, and reports a lost one${tag}`, async () => {
         await using map = await openDamaged(damage);
         const values: Record<string, string> = {};
 

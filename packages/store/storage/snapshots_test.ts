@@ -67,7 +67,7 @@ describe("Snapshots", () => {
   });
 
   describe("VersionedMap.snapshot", () => {
-    it("shows one moment, during writes, flushes and compactions", async () => {
+    async function expectOneMoment(roundsPerSnapshot: number): Promise<void> {
       const ballast = randomBytes(500_000);
       let round = 0;
       const write = async () => {
@@ -77,7 +77,7 @@ describe("Snapshots", () => {
       };
       const taken: { path: string; acknowledged: number }[] = [];
       const take = async () => {
-        for (let due = 1; due < 400; due += 32) {
+        for (let due = 1; due < 400; due += roundsPerSnapshot) {
           await waitUntil(() => round >= due);
           const path = newPath();
           taken.push({ path, acknowledged: round - 1 });
@@ -93,7 +93,11 @@ describe("Snapshots", () => {
         await copy.close();
         rmSync(path, { recursive: true });
       }
-    });
+    }
+
+    it("shows one moment, during writes, flushes and compactions", () => expectOneMoment(160));
+
+    it("does so for many snapshots in a row @slow", () => expectOneMoment(32));
 
     it("creates a private, independent store with an id of its own", async () => {
       const path = newPath();

@@ -33,8 +33,8 @@ const PARTS = PAGES.flatMap(([page, url]) =>
     })),
 );
 
-/** These pages start several clusters or compile other languages. Only the full suite runs them. */
-const SLOW_PAGES = ["backup", "deployment", "languages", "operations", "security"];
+/** The pages that a new user follows first. Only the full suite runs the others. */
+const FIRST_PAGES = ["repository-README", "getting_started", "guide", "embedding", "locks"];
 
 const OPTIONAL_PROGRAMS = /\b(?:redis-cli|openssl)\b|^python3\b|^go\b/gm;
 
@@ -71,7 +71,7 @@ describe("documentation examples", () => {
   after(() => rmSync(directory, { recursive: true, force: true }));
 
   for (const { page, name } of PARTS) {
-    const tag = SLOW_PAGES.includes(basename(page, ".md")) ? " @slow" : "";
+    const tag = FIRST_PAGES.includes(basename(page, ".md")) ? "" : " @slow";
 
     it(`work as described in ${name}${tag}`, async function () {
       const script = scripts.get(name) as PageScript;

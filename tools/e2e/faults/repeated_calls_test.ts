@@ -142,7 +142,7 @@ describe("Three nodes whose clients repeat calls", function () {
     describe(`apply each increment, batch, update, lock and watched write once, ${title}`, () => {
       for (const [name, fault] of Object.entries({
         hangs: hang,
-        stutters: stutter,
+        "stutters @slow": stutter,
         crashes: crash,
       })) {
         it(`while the clients' first node ${name}`, async () => {
@@ -151,7 +151,7 @@ describe("Three nodes whose clients repeat calls", function () {
         });
       }
 
-      it("while a node hangs behind the clients' only URL", async () => {
+      it("while a node hangs behind the clients' only URL @slow", async () => {
         using balancer = await startBalancer(nodes);
         const options = settings.map((each) => ({ ...each, urls: [balancer.url] }));
         const hangBehindBalancer: Fault = (load) => {

@@ -142,7 +142,11 @@ describe("The Redis port of a node, compared with redis-server", function () {
     }
   }
 
-  for (const version of ["2", "3"]) {
+  // The first test and the last cover the types of RESP3 for every commit.
+  for (const [version, tag] of [
+    ["2", ""],
+    ["3", " @slow"],
+  ] as const) {
     it(`gives the same replies to random pipelines and transactions in RESP${version}`, async () => {
       const property = fc.asyncProperty(script, (pipelines) =>
         expectSameReplies([[["HELLO", version]], ...pipelines, INSPECTION]),
@@ -151,7 +155,7 @@ describe("The Redis port of a node, compared with redis-server", function () {
       await fc.assert(property, { numRuns: PROPERTY_RUNS, includeErrorInReport: true });
     });
 
-    it(`edits and queries a collection alike in RESP${version}`, async () => {
+    it(`edits and queries a collection alike in RESP${version}${tag}`, async () => {
       const property = fc.asyncProperty(collectionHistory, (pipelines) =>
         expectSameReplies([[["HELLO", version]], ...pipelines, INSPECTION]),
       );
@@ -159,7 +163,7 @@ describe("The Redis port of a node, compared with redis-server", function () {
       await fc.assert(property, { numRuns: PROPERTY_RUNS, includeErrorInReport: true });
     });
 
-    it(`runs commands, blocks and scripts on several keys alike in RESP${version}`, async () => {
+    it(`runs commands, blocks and scripts on several keys alike in RESP${version}${tag}`, async () => {
       const property = fc.asyncProperty(severalKeys, (pipelines) =>
         expectSameReplies([[["HELLO", version]], ...pipelines, INSPECTION]),
       );
@@ -167,7 +171,7 @@ describe("The Redis port of a node, compared with redis-server", function () {
       await fc.assert(property, { numRuns: PROPERTY_RUNS, includeErrorInReport: true });
     });
 
-    it(`aborts the same transactions after WATCH in RESP${version}`, async () => {
+    it(`aborts the same transactions after WATCH in RESP${version}${tag}`, async () => {
       const property = fc.asyncProperty(watchSequences, (turns) =>
         expectSameTurns([
           { client: 0, pipeline: [["HELLO", version]] },
