@@ -2,6 +2,11 @@
 // undo a logout. But the session may also be gone because it has expired meanwhile, and the user
 // already has a new cookie. The key's tombstone tells the two apart: only an expired value leaves
 // one with an expiry time.
+//
+// No write can be conditional on a tombstone, so a logout can still come between that look and the
+// save. A logout that finds no session therefore leaves a second tombstone, the *marker*, and then
+// deletes the session again. The request looks for the marker after its save. Either it finds the
+// marker and takes its save back, or the logout's second delete comes after that save.
 import {
   type AdminApi,
   type ConsistencyLevel,
@@ -14,7 +19,7 @@ import {
 import { performance } from "@dnd/async";
 import { checkAdapterOptions } from "./adapter_options.ts";
 import { ClockOffset } from "./clock_offset.ts";
-import { storageKey } from "./storage_key.ts";
+import { hashedKey, storageKey } from "./storage_key.ts";
 import { toTtl } from "./ttl.ts";
 
 const DEFAULT_PREFIX = "session/";
@@ -32,6 +37,8 @@ const MAX_RENEWAL_THRESHOLD_MS = 300_000;
 
 /** In an outage, the renewal of every request fails. */
 const WARNING_INTERVAL_MS = 60_000;
+
+const ENDED = "Cannot save a session that has ended since its request loaded it";
 
 /** Options for the express-session and koa-session stores. */
 export interface SessionOptions {
@@ -119,8 +126,8 @@ export class SessionStorage {
       return this.#put(id, session, options);
     }
     const isSaved = await succeeds(this.#put(id, session, { ...options, ifMatch: "*" }));
-    if (!isSaved && !(await this.#wasDestroyed(id))) {
-      await this.#put(id, session, options);
+    if (!isSaved) {
+      await this.#restoreIfExpired(id, session, options);
     }
   }
 
@@ -161,8 +168,8 @@ export class SessionStorage {
 
       const patch = new TextEncoder().encode(JSON.stringify(changes));
       const patching = this.#client.patch(this.#key(id), patch, { ...options, ifMatch: "*" });
-      if (!(await succeeds(patching)) && origin !== "new" && !(await this.#wasDestroyed(id))) {
-        await succeeds(this.#put(id, session, { ...options, ifMatch: null }));
+      if (!(await succeeds(patching)) && origin !== "new") {
+        await succeeds(this.#restoreIfExpired(id, session, { ...options, ifMatch: null }));
       }
     } catch (error) {
       if (performance.now() - this.#warnedAt > WARNING_INTERVAL_MS) {
@@ -179,35 +186,51 @@ export class SessionStorage {
   }
 
   /**
-   * Whether a session that a write has found absent was deleted, and has not just expired.
+   * Stores a session that a write has found absent, unless that is because of a logout.
    *
    * @throws {DndError} `unavailable` or `not-found` if the replicas cannot tell
    */
-  async #wasDestroyed(id: string): Promise<boolean> {
-    const {
-      etag,
-      versions = [],
-      replicas = [],
-    } = (await this.#client.explain?.(this.#key(id))) ?? {};
+  async #restoreIfExpired(id: string, session: unknown, options: PutOptions): Promise<void> {
+    const end = await this.#endOf(this.#key(id));
+    if (end === "unknown") {
+      throw new DndError("not-found", `${ENDED}: no replica remembers whether by a logout`);
+    }
+    if (end === "deleted") {
+      return;
+    }
+
+    await this.#put(id, session, options);
+    if ((await this.#endOf(this.#markerKey(id))) === "deleted") {
+      await this.#delete(this.#key(id));
+    }
+  }
+
+  /** Tells from its tombstone why a key is absent. */
+  async #endOf(key: string): Promise<"deleted" | "expired" | "unknown"> {
+    const { etag, versions = [], replicas = [] } = (await this.#client.explain?.(key)) ?? {};
     const answers = versions.filter(({ node, error }) => replicas.includes(node) && !error);
     const newest = versions.filter((version) => etag !== undefined && version.etag === etag);
 
     if (newest.some(({ deleted, expires }) => deleted === true && expires === undefined)) {
-      return true;
-    }
-    const problem = "Cannot save a session that has ended since its request loaded it";
-    if (newest.length === 0) {
-      throw new DndError("not-found", `${problem}: no replica remembers whether by a logout`);
+      return "deleted";
     }
     // A minority may have missed the logout.
     if (answers.length <= replicas.length / 2) {
-      throw new DndError("unavailable", `${problem}: no majority can tell whether by a logout`);
+      throw new DndError("unavailable", `${ENDED}: no majority can tell whether by a logout`);
     }
-    return false;
+    return newest.length === 0 ? "unknown" : "expired";
   }
 
   async destroy(id: string): Promise<void> {
-    await this.#client.delete(this.#key(id), { w: this.#consistency });
+    const { existed } = await this.#delete(this.#key(id));
+    if (!existed) {
+      await this.#delete(this.#markerKey(id));
+      await this.#delete(this.#key(id));
+    }
+  }
+
+  #delete(key: string): Promise<{ existed: boolean }> {
+    return this.#client.delete(key, { w: this.#consistency });
   }
 
   /** Returns all sessions, each with its `id`. */
@@ -241,6 +264,10 @@ export class SessionStorage {
 
   #key(id: string): string {
     return storageKey(this.#prefix, id);
+  }
+
+  #markerKey(id: string): string {
+    return hashedKey(`${this.#prefix}ended`, id);
   }
 
   #writeOptions(ttlMs: number | undefined): { ttlMs: number; w: ConsistencyLevel } {

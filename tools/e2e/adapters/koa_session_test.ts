@@ -1,3 +1,4 @@
+import { mock } from "node:test";
 import { type KoaStore, koaStore } from "@dnd/client/session";
 import { expect } from "chai";
 import Koa from "koa";
@@ -166,6 +167,33 @@ function testKoaStore(loadHost: () => { Koa: typeof Koa; createSession: typeof c
 
     expect((await app.get("/", cookie)).body).to.equal("");
   });
+
+  for (const [action, data] of [
+    ["save", { user: "Jill" }],
+    ["renewal", { user: USER }],
+  ] as const) {
+    it(`does not undo a logout just before the ${action} of a session that has expired`, async () => {
+      const { client } = fixture;
+      const store = koaStore({ client });
+      const call = { ctx: {} };
+      await store.set("id", { user: USER }, 60_000);
+      await store.get("id", HOUR_MS, call);
+      await expireSessions(client);
+
+      // The logout follows the store's look at the tombstone.
+      const explain = client.explain.bind(client);
+      const logOutAfterwards = async (key: string) => {
+        const explanation = await explain(key);
+        await store.destroy("id");
+        return explanation;
+      };
+      const { mock: spy } = mock.method(client, "explain", logOutAfterwards, { times: 1 });
+      await store.set("id", data, HOUR_MS, call);
+
+      expect(spy.callCount()).to.equal(1);
+      expect(await storedSessions()).to.deep.equal([]);
+    });
+  }
 
   it("keeps the session of a request that reads and ends another one", async () => {
     const store = koaStore({ client: fixture.client });
