@@ -10,6 +10,7 @@ const TOOL_FILES = [
   "e2e/dist/defaults/*",
   "e2e/dist/consensus/transfers",
   "e2e/dist/faults/repeated_calls",
+  "e2e/dist/faults/late_prefix_delete",
   "e2e/dist/faults/fenced_counter",
   "e2e/dist/faults/paused_replicas",
   "e2e/dist/faults/clock_step",
