@@ -170,6 +170,7 @@ export {
   scanJson,
   stringifyJson,
 } from "./value/json.ts";
+export { classifyText } from "./value/type_guess.ts";
 export {
   BINARY_TYPE,
   contentTypeOf,

@@ -1,6 +1,7 @@
 // A draft is all that the user has entered for a key. No control writes anything by itself: it
 // changes the draft, and only Save stores that.
 import {
+  classifyText,
   findJsonError,
   isJsonType,
   isTextType,
@@ -86,11 +87,7 @@ export function typeOf(draft: Draft): string {
 
 /** JSON with a typo is still JSON. As text, it would be stored without a word. */
 function inferType(text: string): string {
-  // A commit hash such as `12e3456` is no number, because parsers would read it as infinite.
-  if (Math.abs(Number(text)) === Infinity) {
-    return TEXT_TYPE;
-  }
-  return /^\s*[{["]/.test(text) || findJsonError(text) === undefined ? JSON_TYPE : TEXT_TYPE;
+  return classifyText(text) === "text" ? TEXT_TYPE : JSON_TYPE;
 }
 
 /** Returns the file or the text. Returns undefined for a read-only value without a file. */

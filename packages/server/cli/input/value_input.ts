@@ -1,21 +1,18 @@
 // Where the value of `dnd put` and `dnd patch` comes from, and which media type it gets.
 import { isUtf8 } from "node:buffer";
 import { buffer } from "node:stream/consumers";
-import { BINARY_TYPE, findJsonError, invalidArgument, JSON_TYPE, TEXT_TYPE } from "@dnd/api";
+import {
+  BINARY_TYPE,
+  classifyText,
+  findJsonError,
+  invalidArgument,
+  JSON_TYPE,
+  TEXT_TYPE,
+} from "@dnd/api";
 import { defaultToStandardInput, isStandardInput, openInput } from "./standard_input.ts";
 
 /** The byte order marks of UTF-16, in hexadecimal. */
 const UTF16_MARKS = ["fffe", "feff"];
-
-/**
- * The starts of an object or an array, also with the quotes that a shell, Python or a word
- * processor leaves. They do not match `[INFO] started`, `[1] Dynamo` or `{name} has joined`.
- */
-const JSON_START_PATTERNS = [
-  /^[\s[]*[[{]\s*\\?["'“‘]/,
-  /^[\s[]*\{\s*\w+\s*:/,
-  /^\s*\[[\s[]*(-?[\d.]+|true|false|null)\s*,[^\]]*(\]\s*(,|\]|$)|$)/,
-];
 
 /**
  * Returns the bytes of the argument, of `--file`, or of standard input.
@@ -52,7 +49,8 @@ export async function readValue(
  */
 export function detectContentType(bytes: Uint8Array, { file }: { file?: string } = {}): string {
   const text = new TextDecoder().decode(bytes);
-  const isJson = hasJsonSyntax(text);
+  const kind = classifyText(text);
+  const isJson = kind === "json";
   if (isUtf16(bytes, text) || (isJson && !isUtf8(bytes))) {
     throw invalidArgument(
       "The value is text, but not valid UTF-8. If its encoding is UTF-16 or Windows-1252, convert " +
@@ -63,7 +61,7 @@ export function detectContentType(bytes: Uint8Array, { file }: { file?: string }
     return BINARY_TYPE;
   }
 
-  if (!isJson && isMeantAsJson(text, file)) {
+  if (kind === "malformed-json" || (!isJson && /\.json$/i.test(file ?? ""))) {
     throw invalidArgument(
       `The value looks like JSON, but is not valid: ${findJsonError(text)}. Correct it, or pass ` +
         "--type text/plain to store it as text",
@@ -75,25 +73,5 @@ export function detectContentType(bytes: Uint8Array, { file }: { file?: string }
 /** Without a byte order mark, only a JSON document is told from binary data with certainty. */
 function isUtf16(bytes: Uint8Array, text: string): boolean {
   const hasMark = UTF16_MARKS.includes(Buffer.from(bytes.subarray(0, 2)).toString("hex"));
-  return hasMark || (/^\0?[{[]\0/.test(text) && hasJsonSyntax(text.replaceAll("\0", "")));
-}
-
-/** Lines of JSON also start like a document, but their first two lines are complete. */
-function isMeantAsJson(text: string, file = ""): boolean {
-  const firstLines = text.trim().split(/\n\s*/, 2);
-  const startsLikeJson =
-    JSON_START_PATTERNS.some((pattern) => pattern.test(text)) && !firstLines.every(hasJsonSyntax);
-  const withoutTrailingCommas = text.replace(/,(?=\s*[\]}])/g, "");
-  return /\.json$/i.test(file) || startsLikeJson || hasJsonSyntax(withoutTrailingCommas);
-}
-
-/** A commit hash such as `12e3456` is no number, because parsers would read it as infinite. */
-function hasJsonSyntax(text: string): boolean {
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value !== "number" || Number.isFinite(value);
-  } catch {
-    // The result reports the syntax error.
-    return false;
-  }
+  return hasMark || (/^\0?[{[]\0/.test(text) && classifyText(text.replaceAll("\0", "")) === "json");
 }
