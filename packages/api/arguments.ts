@@ -73,7 +73,8 @@ export function normalizePreconditions<T extends object>(
 }
 
 /**
- * Refuses an ETag with its quotes. It matches no version, so `ifNoneMatch` would allow any write.
+ * Refuses an ETag with its quotes, and a blank `ifNoneMatch`. They match no version, so
+ * `ifNoneMatch` would allow any write.
  *
  * @throws {DndError} `invalid-argument`
  */
@@ -83,6 +84,9 @@ export function checkPreconditions({ ifMatch, ifNoneMatch }: Preconditions): voi
       const remedy = "expected * or a version, as a string without quotes";
       throw invalidArgument(`Invalid precondition ${quote(version)}: ${remedy}`);
     }
+  }
+  if (ifNoneMatch?.trim() === "") {
+    throw invalidArgument(`Invalid ifNoneMatch ${quote(ifNoneMatch)}: expected * or a version`);
   }
 }
 

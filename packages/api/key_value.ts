@@ -80,7 +80,8 @@ export interface KeyValue {
    * and anything else replaces it. Creates an absent key, unless `ifMatch` requires one.
    *
    * @param patch any JSON value, or a `Uint8Array` of JSON text, whose numbers are kept exactly
-   * @throws {DndError} `wrong-type` if the stored value is not JSON, `value-too-large`
+   * @throws {DndError} `wrong-type` if the stored value is not JSON, `value-too-large`, and
+   * `invalid-argument` for an object that is serialized as a string
    */
   patch<T = unknown>(key: string, patch: unknown, options?: PatchOptions): Promise<UpdateResult<T>>;
 

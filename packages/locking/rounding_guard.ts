@@ -54,7 +54,7 @@ export class RoundingGuard {
   }
 
   /**
-   * Checks a key that is about to be written, which may have been made from an id.
+   * Checks a key that is about to be read or written, which may have been made from an id.
    *
    * @throws {DndError} `invalid-argument`
    */
@@ -114,7 +114,7 @@ function refuseIfRounded(key: string, number: string, rounded: ReadonlyMap<strin
 
 function refuse(key: string, reason: string): never {
   const message =
-    `Cannot write ${JSON.stringify(key)}: ${reason}. ` +
+    `Cannot use ${JSON.stringify(key)}: ${reason}. ` +
     "Use patch() with only the fields that change, or read with the option raw";
   throw new DndError("invalid-argument", message, { outcome: "not-applied" });
 }

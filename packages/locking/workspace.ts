@@ -50,6 +50,7 @@ export class Workspace {
   async #entry<T>(key: string, options?: { raw?: boolean }): Promise<ItemWithValue<T> | undefined> {
     this.#checkIsOpen(key);
     checkOptions("a read in transact()", options, { raw: "a boolean" });
+    this.#rounding.checkKey(key);
 
     const item = await this.#read(key);
     if (item === undefined) {

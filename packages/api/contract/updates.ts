@@ -270,6 +270,7 @@ export function describeUpdate(subject: () => KeyValue): void {
         () => dnd.update(key, (post) => ({ id: BigInt((post as Post)?.id ?? 0).toString() })),
         () => dnd.update(key, (post) => `/posts/${(post as Post)?.id}`),
         () => dnd.transact(async (tx) => tx.increment(`likes/${(await tx.get<Post>(key))?.id}`)),
+        () => dnd.transact(async (tx) => tx.get(`likes/${(await tx.get<Post>(key))?.id}`)),
       ];
       for (const call of roundingCalls) {
         await assert.rejects(call, refusal);

@@ -53,6 +53,9 @@ export function describeValidation(subject: () => KeyValue): void {
         () => dnd.touch(key, 5000 as never),
         () => dnd.delete(key, "other" as never),
         () => dnd.update(key, 1 as never),
+        () => dnd.patch(key, JSON.stringify({ b: 1 })),
+        () => runAlone(dnd, { op: "patch", key, value: JSON.stringify({ b: 1 }) }, {}),
+        () => dnd.watch({ key: "" }).next(),
         () => dnd.lock(key, { timeoutMs: 5 } as never),
         () => dnd.list("prefix/" as never),
         () => dnd.entries({ cursor: "" } as never).next(),
@@ -93,8 +96,8 @@ export function describeValidation(subject: () => KeyValue): void {
       await assert.rejects(subject().entries(options).next(), { code: "invalid-argument" });
     });
 
-    it("refuses a version in quotes, which would never match", async () => {
-      for (const ifNoneMatch of ['"1"', 'a", "b', 5 as unknown as string]) {
+    it("refuses a version in quotes or an empty one, which would never match", async () => {
+      for (const ifNoneMatch of ['"1"', 'a", "b', "", " ", 5 as unknown as string]) {
         const put = { op: "put", key: "validation", value: 1, ifNoneMatch } as const;
         const expected = { code: "invalid-argument" };
         await assert.rejects(subject().put(put.key, 1, { ifNoneMatch }), expected);

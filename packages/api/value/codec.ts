@@ -57,9 +57,16 @@ export function encodeValue(
 /**
  * Encodes a merge patch as JSON text. Bytes are taken to be JSON text already.
  *
- * @throws {DndError} as {@linkcode encodeValue}
+ * @throws {DndError} as {@linkcode encodeValue}, and `invalid-argument` for a serialized object,
+ *   which as a string would replace the whole document
  */
 export function encodePatch(patch: unknown): Bytes {
+  if (typeof patch === "string" && /^\s*\{/.test(patch) && findJsonError(patch) === undefined) {
+    throw invalidArgument(
+      "Cannot patch with a string of JSON, which would replace the whole document. Pass the " +
+        "object, or the JSON as a Uint8Array",
+    );
+  }
   if (!isBytes(patch)) {
     return encoder.encode(stringifyJson(patch));
   }
@@ -125,7 +132,7 @@ function encodeText(text: string): Bytes {
 function toStoredJson(bytes: Bytes, contentType: string): Bytes {
   const text = decodeText(bytes, `The ${contentType} value`, { code: "invalid-json" });
   checkJson(text, (reason) => {
-    const remedy = "Correct it, or declare another type, such as Content-Type: text/plain";
+    const remedy = "Correct it, or declare another content type, such as text/plain";
     return `Cannot store the value as ${contentType}: ${reason}. ${remedy}`;
   });
 

@@ -3,6 +3,7 @@ import {
   checkLevel,
   checkOptions,
   type ConsistencyLevel,
+  invalidArgument,
   type OptionTypes,
 } from "@dnd/api";
 
@@ -21,4 +22,12 @@ export function checkAdapterOptions(
   checkArgument(`option "client" of ${owner}`, options?.client, "a client or a node");
   checkOptions(owner, options, { client: "anything", prefix: "a string", ...types });
   checkLevel(options?.consistency);
+}
+
+/** @throws {DndError} `invalid-argument` unless the duration is absent or positive */
+export function checkDuration(name: string, durationMs: number | undefined, owner: string): void {
+  if (durationMs !== undefined && durationMs <= 0) {
+    const remedy = "expected a positive number of milliseconds";
+    throw invalidArgument(`Invalid ${name} ${durationMs} of ${owner}: ${remedy}`);
+  }
 }

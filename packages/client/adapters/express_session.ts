@@ -8,6 +8,12 @@ interface SessionRequest {
   session?: unknown;
 }
 
+interface StoredLifetime {
+  expiresAt: number | undefined;
+  /** Whether the cookie has an expiry date, or ends with the browser. */
+  isDated: boolean;
+}
+
 /**
  * A store for [express-session](https://github.com/expressjs/session). The constructor throws if
  * that package is not installed.
@@ -20,8 +26,8 @@ interface SessionRequest {
  */
 export class DndStore extends ExpressStore {
   readonly #storage: SessionStorage;
-  /** When each session object that was loaded, and not saved since, expires in the store. */
-  readonly #expiries = new WeakMap<object, number | undefined>();
+  /** The stored lifetime of each session object that was loaded, and not saved since. */
+  readonly #expiries = new WeakMap<object, StoredLifetime | undefined>();
   /** The id under which each request's session object is in the store, and how it got there. */
   readonly #stored = new WeakMap<object, { id: unknown; origin: SessionOrigin }>();
   /** For each request whose session was not found, the id in its cookie, by its new id. */
@@ -106,7 +112,8 @@ export class DndStore extends ExpressStore {
   async #load(id: string): Promise<SessionData | undefined> {
     const item = await this.#storage.get<SessionData>(id);
     if (item?.value) {
-      this.#expiries.set(item.value, item.expiresAt);
+      const isDated = cookieTtlMs(item.value) !== undefined;
+      this.#expiries.set(item.value, { expiresAt: item.expiresAt, isDated });
     }
     return item?.value;
   }
@@ -126,7 +133,9 @@ export class DndStore extends ExpressStore {
 
   async #renewIfNeeded(id: string, session: SessionData): Promise<void> {
     const ttlMs = cookieTtlMs(session);
-    if (this.#storage.needsRenewal(this.#expiries.get(session), ttlMs)) {
+    const stored = this.#expiries.get(session);
+    const isSameKind = stored?.isDated === (ttlMs !== undefined);
+    if (!isSameKind || this.#storage.needsRenewal(stored.expiresAt, ttlMs)) {
       // A change of the cookie alone, such as a longer `maxAge`, does not make the library save.
       const changes = { cookie: session.cookie };
       const origin = this.#originOf(id, session);

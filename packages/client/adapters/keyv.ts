@@ -43,13 +43,10 @@ export interface KeyvDndOptions {
 export default class KeyvDnd extends EventEmitter {
   /** Keyv 5 iterates only over dialects that it knows. This adapter iterates like Redis. */
   readonly opts: { dialect: string; url: string } = { dialect: "redis", url: "" };
-  /**
-   * Set by Keyv. Keyv 5 also prepends it to every key, unless `useKeyPrefix` is false. Keyv 6
-   * leaves that to a store with this property, so it exists only once the version is known.
-   */
-  declare namespace?: string | undefined;
   /** How many instances of Keyv 6 have been given this adapter. */
   #keyv6Count = 0;
+  /** The namespace once Keyv has set it, and how many listeners for errors there were at first. */
+  #assigned: { namespace: string | undefined; listenerCount: number } | undefined;
   readonly #client: KeyValue;
   readonly #prefix: string;
   readonly #consistency: ConsistencyLevel | undefined;
@@ -72,31 +69,38 @@ export default class KeyvDnd extends EventEmitter {
     }
   }
 
-  /**
-   * Only Keyv 6 reads this, before anything else, so the adapter takes over the namespace here.
-   * Otherwise Keyv 6 would never call `clear()`, but list the keys and delete one after the other.
-   */
+  /** Only Keyv 6 reads this, once for each instance, and before anything else. */
   get capabilities(): { expires: boolean } {
-    if (!this.#isKeyv5 && ++this.#keyv6Count === 1) {
-      this.#defineNamespace();
+    if (!this.#isKeyv5) {
+      this.#keyv6Count++;
     }
     // The adapter takes a TTL, and not an expiry time, which would depend on the server's clock.
     return { expires: false };
   }
 
+  /**
+   * Set by Keyv. Keyv 5 also prepends it to every key, unless `useKeyPrefix` is false. Keyv 6
+   * leaves that to a store with this property, and would otherwise clear one key after the other.
+   */
+  get namespace(): string | undefined {
+    return this.#assigned?.namespace;
+  }
+
   /** A call does not say which instance made it, so all of them must have the same namespace. */
-  #defineNamespace(): void {
-    let current: string | undefined;
-    const set = (namespace: string | undefined) => {
-      if (this.#keyv6Count > 1 && namespace !== current) {
-        throw invalidArgument(
-          `Cannot use one adapter for the namespaces ${JSON.stringify(current ?? "")} and ` +
-            `${JSON.stringify(namespace ?? "")}. Give each Keyv instance its own KeyvDnd`,
-        );
-      }
-      current = namespace;
-    };
-    Object.defineProperty(this, "namespace", { enumerable: true, get: () => current, set });
+  set namespace(namespace: string | undefined) {
+    // An instance of Keyv 5 shows only in the listener that it adds before it sets its namespace.
+    const listenerCount = this.listenerCount("error");
+    const isShared = this.#isKeyv6
+      ? this.#keyv6Count > 1
+      : listenerCount > (this.#assigned?.listenerCount ?? Infinity);
+
+    if (isShared && namespace !== this.namespace) {
+      throw invalidArgument(
+        `Cannot use one adapter for the namespaces ${JSON.stringify(this.namespace ?? "")} and ` +
+          `${JSON.stringify(namespace ?? "")}. Give each Keyv instance its own KeyvDnd`,
+      );
+    }
+    this.#assigned = { namespace, listenerCount: this.#assigned?.listenerCount ?? listenerCount };
   }
 
   get #isKeyv6(): boolean {
@@ -104,7 +108,7 @@ export default class KeyvDnd extends EventEmitter {
   }
 
   get #isKeyv5(): boolean {
-    return !this.#isKeyv6 && "namespace" in this;
+    return !this.#isKeyv6 && this.#assigned !== undefined;
   }
 
   /** The part of a stored name that Keyv neither passes nor expects back. */

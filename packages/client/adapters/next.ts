@@ -7,7 +7,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setTimeout } from "node:timers/promises";
 import { type BytesAsText, bytesToText, DndError, type KeyValue, textToBytes } from "@dnd/api";
-import { checkAdapterOptions } from "./adapter_options.ts";
+import { checkAdapterOptions, checkDuration } from "./adapter_options.ts";
 import { StoreCircuitBreaker } from "./circuit_breaker.ts";
 import { ClockOffset } from "./clock_offset.ts";
 import { MAX_ENTRY_TTL_MS, now, TagRevalidations } from "./next_tags.ts";
@@ -76,6 +76,7 @@ type StoredEntry = Omit<NextCacheEntry, "value"> & BytesAsText;
 export function nextCache(options: NextCacheOptions): NextCache {
   checkAdapterOptions("nextCache()", options, { timeoutMs: "a number", onError: "a function" });
   const { client, prefix = "next/", timeoutMs = DEFAULT_TIMEOUT_MS, onError = warn } = options;
+  checkDuration("timeoutMs", timeoutMs, "nextCache()");
   const entryKey = (key: string) => hashedKey(`${prefix}entry/`, key);
   const clockOffset = new ClockOffset(client, now);
   const revalidations = new TagRevalidations(client, prefix, clockOffset);

@@ -12,12 +12,11 @@ import {
   type ConsistencyLevel,
   DndError,
   hasCode,
-  invalidArgument,
   type KeyValue,
   type PutOptions,
 } from "@dnd/api";
 import { performance } from "@dnd/async";
-import { checkAdapterOptions } from "./adapter_options.ts";
+import { checkAdapterOptions, checkDuration } from "./adapter_options.ts";
 import { ClockOffset } from "./clock_offset.ts";
 import { hashedKey, storageKey } from "./storage_key.ts";
 import { toTtl } from "./ttl.ts";
@@ -87,10 +86,7 @@ export class SessionStorage {
 
   constructor(options: SessionOptions) {
     checkAdapterOptions("a session store", options, { ttlMs: "a number", consistency: "anything" });
-    if (options.ttlMs !== undefined && options.ttlMs <= 0) {
-      const remedy = "expected a positive number of milliseconds";
-      throw invalidArgument(`Invalid ttlMs ${options.ttlMs} of a session store: ${remedy}`);
-    }
+    checkDuration("ttlMs", options.ttlMs, "a session store");
 
     this.#clockOffset = new ClockOffset(options.client);
     this.#client = options.client;

@@ -191,6 +191,19 @@ describe("DndStore", () => {
     });
   });
 
+  it("keeps a cookie's new maxAge, although the session expires at the same time", async () => {
+    using app = await startApp({ cookie: { maxAge: 24 * HOUR_MS } });
+    const { cookie } = await app.get("/login");
+    custom = (request) => Reflect.set(request.session.cookie, "maxAge", null);
+    await app.get("/custom", cookie);
+
+    let maxAge: unknown;
+    custom = (request) => (maxAge = request.session.cookie.originalMaxAge ?? null);
+    await app.get("/custom", cookie);
+
+    expect(maxAge).to.equal(null);
+  });
+
   it("keeps a lifetime that a request has changed without changing anything else", async () => {
     using app = await startApp({ rolling: true });
     const { cookie } = await app.get("/login");

@@ -38,6 +38,23 @@ describe("KeyvDnd with Keyv 5", () => {
   });
 });
 
+describe("KeyvDnd that several instances of Keyv 5 share", () => {
+  const fixture = useNode();
+
+  it("refuses a second namespace, whose keys the first instance would clear", async () => {
+    const store = new KeyvDnd(fixture.client).on("error", () => {});
+    const pages = new Keyv({ store, namespace: "drafts" });
+    pages.namespace = "pages";
+    await pages.set("a", "A");
+
+    expect(await new Keyv({ store, namespace: "pages" }).get("a")).to.equal("A");
+    expect(() => new Keyv({ store, namespace: "users" })).to.throw("its own KeyvDnd");
+    expect(() => new Keyv({ store })).to.throw("its own KeyvDnd");
+
+    expect(await pages.get("a")).to.equal("A");
+  });
+});
+
 describe("KeyvDnd that several instances of Keyv 6 share", () => {
   const fixture = useNode();
 

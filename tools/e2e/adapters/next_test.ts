@@ -234,6 +234,10 @@ describe("nextCache()", () => {
     expect(page).to.include({ text: "one" });
   });
 
+  it("refuses a timeout that would make every read a miss", () => {
+    expect(() => nextCache({ client: fixture.client, timeoutMs: 0 })).to.throw("positive");
+  });
+
   it("bypasses the fetch that Next.js has patched", async () => {
     const patchedFetch = () => Promise.reject(new Error("The prerender is complete"));
     globalThis.fetch = Object.assign(patchedFetch, { _nextOriginalFetch: nativeFetch });

@@ -1,4 +1,4 @@
-import { checkPrefix, WATCH_HEARTBEAT_INTERVAL_MS } from "@dnd/api";
+import { checkPrefix, invalidArgument, WATCH_HEARTBEAT_INTERVAL_MS } from "@dnd/api";
 import type { WatchOptions } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { compareVersions, withoutBallot } from "@dnd/store/replica";
@@ -38,6 +38,9 @@ export async function* watchEvents(
 ): AsyncGenerator<WatcherEvent, void> {
   checkPrefix(options.prefix);
   checkPrefix(options.key, "key");
+  if (options.key === "") {
+    throw invalidArgument('Cannot watch the key "": to watch all keys, leave out the option key');
+  }
   // Embedded watchers may share one options object, but each needs its own identity.
   const holder: EventHolder = { ...options };
   /** For each key, the newer, whole version that was delivered before its own event arrived. */
