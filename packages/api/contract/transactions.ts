@@ -15,7 +15,6 @@ const FAILURES: [Partial<TransactionOperation>, string, number][] = [
   [{ op: "put", key: "", value: 1 }, "invalid-key", 400],
   [{ op: "put", value: new Map() }, "invalid-argument", 400],
   [{ op: "put", value: 1, ttlMs: -1 }, "invalid-argument", 400],
-  [{ op: "put", value: "x".repeat(2_000_000) }, "value-too-large", 413],
   [{ op: "modify" as never }, "invalid-argument", 400],
   [{ op: "rename" as never }, "invalid-argument", 400],
 ];

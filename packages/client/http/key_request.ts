@@ -113,8 +113,7 @@ async function sendAsBatch(
   let response: ApiResponse;
   try {
     response = await transport.exchange(message, send);
-  } catch (cause) {
-    const error = request.isShared && isTooLargeForProxy(cause) ? tooLargeError() : cause;
+  } catch (error) {
     if (error instanceof DndError) {
       request.onBatchResponse?.(error);
     }
@@ -194,13 +193,4 @@ export function standInFor(
     // The key is invalid, or cannot be part of a path.
     return LIVENESS;
   }
-}
-
-/** A proxy that refuses the size of a body has not forwarded all of it, so no call has run. */
-function isTooLargeForProxy(error: unknown): boolean {
-  return error instanceof DndError && error.code === "invalid-response" && error.status === 413;
-}
-
-function tooLargeError(): DndError {
-  return new DndError("body-too-large", "A proxy has refused the size of the batch");
 }

@@ -17,6 +17,7 @@ const CERTIFICATE_ERROR_CODE = /CERT|^UNABLE_TO_VERIFY/;
 /** With this type, the port for RPCs between nodes refuses any other request. */
 const PEER_CONTENT_TYPE = "application/protobuf";
 
+const CONTENT_TOO_LARGE = 413;
 const BAD_GATEWAY = 502;
 
 /** How much of an unexpected response body an error message quotes. */
@@ -100,6 +101,11 @@ export async function responseError(url: string, response: HttpResponse): Promis
   if (headers.get("content-type") === PEER_CONTENT_TYPE) {
     const reason = `${url} is the port between nodes. Use the HTTP port (--server-port or --web-port)`;
     return new DndError("unreachable", reason, { outcome: "not-applied" });
+  }
+  // A proxy refuses a body by its declared length, before it forwards any of it.
+  if (problem === undefined && status === CONTENT_TOO_LARGE) {
+    const reason = `A proxy at ${url} has refused the size of the request. Raise its limit`;
+    return new DndError("body-too-large", reason, { ...details, outcome: "not-applied" });
   }
   if (problem === undefined) {
     const text = body.slice(0, MAX_EXCERPT_LENGTH).replace(/[\p{Cc}\s\ufffd]+/gu, " ");

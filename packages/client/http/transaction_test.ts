@@ -74,6 +74,15 @@ describe("transaction() of the HTTP client", () => {
     expect(await rejectionOf(client.transaction(INCREMENTS))).to.include(problem);
   });
 
+  it("reports a body that a proxy has refused as too large, and not applied", async () => {
+    connect(() => new Response("<html>Request Entity Too Large</html>", { status: 413 }));
+
+    const error = await rejectionOf(client.transaction(INCREMENTS));
+
+    expect(error).to.include({ code: "body-too-large", outcome: "not-applied" });
+    expect(sends).to.have.lengthOf(1);
+  });
+
   it("reports an unknown outcome if no send is answered", async () => {
     connect();
 

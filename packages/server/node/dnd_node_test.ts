@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { keyValueContract } from "@dnd/api/contract";
@@ -30,6 +31,25 @@ describe("DndNode", () => {
     return createClient({
       urls: [`http://127.0.0.1:${(server.address() as AddressInfo).port}/dnd`],
     });
+  });
+});
+
+// This is no part of the contract, because a proxy may refuse such a request first.
+describe("A transaction with a value above the limit", () => {
+  it("applies nothing, and names the operation, in a node and in a client", async () => {
+    await using node = await createNode({ ephemeral: true, http: {} });
+    await using client = createClient({ urls: [`http://${node.httpAddress}`], timeoutMs: 60_000 });
+
+    for (const dnd of [node, client]) {
+      const running = dnd.transaction([
+        { op: "put", key: "small", value: 1 },
+        { op: "put", key: "large", value: "x".repeat(2_000_000) },
+      ]);
+
+      const expected = { code: "value-too-large", status: 413, index: 1, outcome: "not-applied" };
+      await assert.rejects(running, expected);
+      expect(await dnd.get("small")).to.equal(undefined);
+    }
   });
 });
 
