@@ -19,6 +19,8 @@ const REPLACEMENT_DELAYS_MS = [SECOND_MS, 5 * SECOND_MS, 15 * SECOND_MS];
 /** From only the receipts of a key's latest round to the limit of production. */
 const MAX_RECEIPTS: readonly (number | undefined)[] = [0, 3, undefined];
 
+const UUID_PATTERN = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
+
 /** A summary of a successful run. Two runs with the same seed have equal summaries. */
 export interface RunSummary {
   /** How many acknowledged writes the checker recorded. */
@@ -74,9 +76,8 @@ export function randomRun(seed: number, copyMethod: CopyMethod = "keys"): Promis
     cluster.network.onResponse = (rpc, response) => {
       checker.outageCounters.observe(rpc);
       const { name, body } = rpc;
-      // Hash only the size of a snapshot's messages, which contain its random id and the store's.
       for (const message of [body, response]) {
-        traffic.update(name.endsWith("Snapshot") ? String(message.length) : message);
+        traffic.update(withoutRandomIds(name, message));
       }
     };
 
@@ -117,4 +118,12 @@ export function randomRun(seed: number, copyMethod: CopyMethod = "keys"): Promis
       trafficDigest: traffic.copy().digest("hex"),
     };
   });
+}
+
+/** Leaves out the ids of change feeds, snapshots and stores, which the seed does not determine. */
+function withoutRandomIds(rpcName: string, message: Uint8Array): Uint8Array | string {
+  if (rpcName === "PollChanges") {
+    return Buffer.from(message).toString("latin1").replace(UUID_PATTERN, "");
+  }
+  return rpcName.endsWith("Snapshot") ? String(message.length) : message;
 }
