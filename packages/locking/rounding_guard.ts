@@ -17,21 +17,26 @@ const ZERO_PATTERN = /^-?[0.]+(e|$)/i;
 /** Matches digits that are too many for a double, and so hardly part of a text by chance. */
 const LONG_INTEGER_PATTERN = /\d{16,}/g;
 
+/** Half of the smallest integer that can be rounded, which leaves room for a subtraction. */
+const MIN_LARGE_NUMBER = 2 ** 52;
+
 /** Decodes the reads of one attempt, and refuses a write of a number that they have rounded. */
 export class RoundingGuard {
   /** The stored numbers, by the rounded ones, both as text. */
   readonly #rounded = new Map<string, string>();
   /** The stored integers, by the digits that `String()` or `BigInt()` gives for the rounded one. */
   readonly #roundedDigits = new Map<string, string>();
-  /** The JSON that has been read. */
-  readonly #documents: string[] = [];
+  #largestRounded = 0;
+  /** The large numbers that have been read, apart from those in the documents `#unscanned`. */
+  readonly #largeNumbers = new Set<number>();
+  readonly #unscanned: string[] = [];
 
   /** Decodes stored bytes, and remembers the numbers that this rounds. */
   decode(bytes: Uint8Array, contentType: string): unknown {
     const value = decodeValue(bytes, contentType);
     if (isJsonType(contentType) && !isBytes(value)) {
       const json = decodeUtf8(bytes) ?? "";
-      this.#documents.push(json);
+      this.#unscanned.push(json);
       for (const literal of inexactNumbersOf(json)) {
         if (!ZERO_PATTERN.test(literal)) {
           this.#remember(literal);
@@ -46,6 +51,7 @@ export class RoundingGuard {
     this.#rounded.set(String(number), literal);
     if (Number.isInteger(number) && !Number.isSafeInteger(number)) {
       const magnitude = Math.abs(number);
+      this.#largestRounded = Math.max(this.#largestRounded, magnitude);
       const spellings = [String(magnitude), String(BigInt(magnitude))];
       for (const digits of spellings.filter((each) => each !== literal.replace("-", ""))) {
         this.#roundedDigits.set(digits, literal);
@@ -79,18 +85,24 @@ export class RoundingGuard {
       refuseIfRounded(key, number, this.#rounded);
     });
     this.#checkDigits(key, json);
-    this.#checkComputed(key, json);
+    if (typeof value !== "string" || /^\s*[[{]/.test(value)) {
+      this.#checkComputed(key, json);
+    }
   }
 
-  /** After a large integer was rounded, a new one may have been computed from it, as in a sum. */
+  /** A new number of the magnitude of a rounded integer was probably computed from it. */
   #checkComputed(key: string, json: string): void {
     const [stored] = this.#roundedDigits.values();
     if (stored === undefined) {
       return;
     }
 
-    const read = new Set(this.#documents.flatMap(largeNumbersOf));
-    const computed = largeNumbersOf(json).find((number) => !read.has(number));
+    for (const number of this.#unscanned.splice(0).flatMap(largeNumbersOf)) {
+      this.#largeNumbers.add(number);
+    }
+    const computed = largeNumbersOf(json).find(
+      (number) => number < 2 * this.#largestRounded && !this.#largeNumbers.has(number),
+    );
     if (computed !== undefined) {
       refuse(key, `a read has rounded ${stored}, so ${computed} may be inexact too`);
     }
@@ -119,12 +131,12 @@ function refuse(key: string, reason: string): never {
   throw new DndError("invalid-argument", message, { outcome: "not-applied" });
 }
 
-/** Returns the numbers of JSON text that lie beyond the integers which a double holds exactly. */
+/** Returns the magnitudes of the large numbers in JSON text. */
 function largeNumbersOf(json: string): number[] {
   const numbers: number[] = [];
   scanJson(json, (start, end) => {
-    const number = Number(json.slice(start, end));
-    if (Math.abs(number) > Number.MAX_SAFE_INTEGER) {
+    const number = Math.abs(Number(json.slice(start, end)));
+    if (number >= MIN_LARGE_NUMBER) {
       numbers.push(number);
     }
   });

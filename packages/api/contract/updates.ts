@@ -283,17 +283,23 @@ export function describeUpdate(subject: () => KeyValue): void {
     it("refuses a number that was computed from a rounded one", async () => {
       const dnd = subject();
       const key = "update/rounded/sum";
-      const text = '{"cents":9007199254740993,"limit":1e21}';
+      const text = '{"cents":9007199254740993,"limit":1e16}';
       await dnd.put(key, text, { contentType: "application/json" });
       type Account = { cents: number; limit: number };
 
-      await assert.rejects(
-        dnd.update<Account>(key, (old) => ({ cents: (old?.cents ?? 0) + 10, limit: 0 })),
-        { code: "invalid-argument", message: /rounded 9007199254740993/ },
-      );
+      for (const amount of [10, -10]) {
+        await assert.rejects(
+          dnd.update<Account>(key, (old) => ({ cents: (old?.cents ?? 0) + amount, limit: 0 })),
+          { code: "invalid-argument", message: /rounded 9007199254740993/ },
+        );
+      }
 
-      await dnd.update<Account>(key, (old) => ({ cents: 0, limit: old?.limit ?? 0 }));
-      assert.deepEqual(await dnd.get(key), { cents: 0, limit: 1e21 });
+      await dnd.transact(async (tx) => {
+        const { limit } = (await tx.get(key)) as Account;
+        tx.put(key, { limit, mass: 5.97e24 });
+        tx.put(`${key}/card`, "card 9111111111111112");
+      });
+      assert.deepEqual(await dnd.get(key), { limit: 1e16, mass: 5.97e24 });
     });
 
     it("accepts numbers that are only spelled differently afterwards", async () => {

@@ -54,6 +54,7 @@ export function describeValidation(subject: () => KeyValue): void {
         () => dnd.delete(key, "other" as never),
         () => dnd.update(key, 1 as never),
         () => dnd.patch(key, JSON.stringify({ b: 1 })),
+        () => dnd.patch(key, '\ufeff{"b": 1,}'),
         () => runAlone(dnd, { op: "patch", key, value: JSON.stringify({ b: 1 }) }, {}),
         () => dnd.watch({ key: "" }).next(),
         () => dnd.lock(key, { timeoutMs: 5 } as never),

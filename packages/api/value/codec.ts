@@ -61,7 +61,7 @@ export function encodeValue(
  *   which as a string would replace the whole document
  */
 export function encodePatch(patch: unknown): Bytes {
-  if (typeof patch === "string" && /^\s*\{/.test(patch) && findJsonError(patch) === undefined) {
+  if (typeof patch === "string" && /^\s*\{\s*["}]/.test(patch)) {
     throw invalidArgument(
       "Cannot patch with a string of JSON, which would replace the whole document. Pass the " +
         "object, or the JSON as a Uint8Array",

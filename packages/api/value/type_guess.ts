@@ -3,13 +3,13 @@
 import { findJsonError, scanJson } from "./json.ts";
 
 /** Matches what can precede a document: comments, and the single quote that cmd.exe passes on. */
-const PREAMBLE_PATTERN = /^\s*(\/\/.*\n\s*|\/\*[^*]*\*\/\s*){0,100}'?/;
+const PREAMBLE_PATTERN = /^\s*(\/\/.*\n\s*|\/\*[^]*?\*\/\s*){0,100}'?/;
 
 /** Matches a template such as `{{name}}`, or one word in brackets, such as `[redacted]`. */
 const PLACEHOLDER_PATTERN = /^(\{\{\s*[^\s"]|(\[[\w.:-]+\]|\{[\w.-]+\})$)/;
 
-/** Matches the start of an object with a proper name, or a string that never ends. */
-const UNMISTAKABLE_PATTERN = /^([\s[]*\{\s*"|"[^"]*$)/;
+/** Matches the start of an object or an array with a proper string, or a string that never ends. */
+const UNMISTAKABLE_PATTERN = /^([\s[]*[[{]\s*"|"[^"]*$)/;
 
 /** Tells whether typed text is JSON, is meant as JSON but malformed, or is plain text. */
 export function classifyText(text: string): "json" | "malformed-json" | "text" {
@@ -23,7 +23,9 @@ export function classifyText(text: string): "json" | "malformed-json" | "text" {
   }
 
   const body = text.replace(PREAMBLE_PATTERN, "");
-  return UNMISTAKABLE_PATTERN.test(body) || isInBrackets(body) ? "malformed-json" : "text";
+  return UNMISTAKABLE_PATTERN.test(body) || isInBrackets(body.replace(/\s\/\/.*/g, ""))
+    ? "malformed-json"
+    : "text";
 }
 
 function isJsonLines(text: string): boolean {

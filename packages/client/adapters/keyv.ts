@@ -47,6 +47,8 @@ export default class KeyvDnd extends EventEmitter {
   #keyv6Count = 0;
   /** The namespace once Keyv has set it, and how many listeners for errors there were at first. */
   #assigned: { namespace: string | undefined; listenerCount: number } | undefined;
+  /** Whether an instance of Keyv 6 has set no namespace, and so uses that of an earlier one. */
+  #isNamespaceAdopted = false;
   readonly #client: KeyValue;
   readonly #prefix: string;
   readonly #consistency: ConsistencyLevel | undefined;
@@ -73,6 +75,7 @@ export default class KeyvDnd extends EventEmitter {
   get capabilities(): { expires: boolean } {
     if (!this.#isKeyv5) {
       this.#keyv6Count++;
+      this.#isNamespaceAdopted ||= Boolean(this.namespace);
     }
     // The adapter takes a TTL, and not an expiry time, which would depend on the server's clock.
     return { expires: false };
@@ -94,11 +97,9 @@ export default class KeyvDnd extends EventEmitter {
       ? this.#keyv6Count > 1
       : listenerCount > (this.#assigned?.listenerCount ?? Infinity);
 
+    this.#isNamespaceAdopted = false;
     if (isShared && namespace !== this.namespace) {
-      throw invalidArgument(
-        `Cannot use one adapter for the namespaces ${JSON.stringify(this.namespace ?? "")} and ` +
-          `${JSON.stringify(namespace ?? "")}. Give each Keyv instance its own KeyvDnd`,
-      );
+      throw sharingError(this.namespace, namespace);
     }
     this.#assigned = { namespace, listenerCount: this.#assigned?.listenerCount ?? listenerCount };
   }
@@ -175,6 +176,10 @@ export default class KeyvDnd extends EventEmitter {
   }
 
   #keyPrefixOf(namespace: string | undefined): string {
+    if (this.#isNamespaceAdopted) {
+      throw sharingError(this.namespace, undefined);
+    }
+
     const separator = this.#isKeyv6 ? "::" : ":";
     return namespace ? namespace + separator : "";
   }
@@ -185,6 +190,12 @@ export default class KeyvDnd extends EventEmitter {
       ? (stored as [string, Value])
       : [storedKey.slice(this.#prefix.length), stored as Value];
   }
+}
+
+function sharingError(first: string | undefined, second: string | undefined): Error {
+  const namespaces = [first, second].map((each) => JSON.stringify(each ?? "")).join(" and ");
+  const remedy = "Give each Keyv instance its own KeyvDnd";
+  return invalidArgument(`Cannot use one adapter for the namespaces ${namespaces}. ${remedy}`);
 }
 
 /**

@@ -4,9 +4,9 @@
 // one with an expiry time.
 //
 // No write can be conditional on a tombstone, so a logout can still come between that look and the
-// save. A logout that finds no session therefore leaves a second tombstone, the *marker*, and then
-// deletes the session again. The request looks for the marker after its save. Either it finds the
-// marker and takes its save back, or the logout's second delete comes after that save.
+// save. A logout therefore first leaves a tombstone under another key, the *marker*, and then
+// deletes the session. The request looks for the marker after its save. Either it finds the marker
+// and takes its save back, or the logout's delete of the session comes after that save.
 import {
   type AdminApi,
   type ConsistencyLevel,
@@ -218,15 +218,12 @@ export class SessionStorage {
   }
 
   async destroy(id: string): Promise<void> {
-    const { existed } = await this.#delete(this.#key(id));
-    if (!existed) {
-      await this.#delete(this.#markerKey(id));
-      await this.#delete(this.#key(id));
-    }
+    await this.#delete(this.#markerKey(id));
+    await this.#delete(this.#key(id));
   }
 
-  #delete(key: string): Promise<{ existed: boolean }> {
-    return this.#client.delete(key, { w: this.#consistency });
+  async #delete(key: string): Promise<void> {
+    await this.#client.delete(key, { w: this.#consistency });
   }
 
   /** Returns all sessions, each with its `id`. */

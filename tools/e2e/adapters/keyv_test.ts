@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { gunzipSync, gzipSync } from "node:zlib";
 import type { DndError } from "@dnd/client";
 import KeyvDnd from "@dnd/client/keyv";
@@ -68,6 +69,14 @@ describe("KeyvDnd that several instances of Keyv 6 share", () => {
     expect(() => new Keyv6({ store, namespace: "users" })).to.throw("its own KeyvDnd");
 
     expect(await new Keyv6({ store, namespace: "pages" }).get("a")).to.equal("A");
+  });
+
+  it("refuses calls once an instance without a namespace has adopted that of another", async () => {
+    const Keyv6 = requireOtherHost<{ Keyv: typeof Keyv }>("keyv").Keyv;
+    const store = new KeyvDnd(fixture.client);
+    await new Keyv6({ store, namespace: "pages" }).set("a", "A");
+
+    await assert.rejects(new Keyv6({ store }).set("a", "B"), /its own KeyvDnd/);
   });
 
   it("refuses a namespace after an instance without one, which would lose its keys", async () => {

@@ -170,6 +170,7 @@ function testKoaStore(loadHost: () => { Koa: typeof Koa; createSession: typeof c
 
   for (const [action, data] of [
     ["save", { user: "Jill" }],
+    ["second save", { user: "Jill" }],
     ["renewal", { user: USER }],
   ] as const) {
     it(`does not undo a logout just before the ${action} of a session that has expired`, async () => {
@@ -184,6 +185,9 @@ function testKoaStore(loadHost: () => { Koa: typeof Koa; createSession: typeof c
       const explain = client.explain.bind(client);
       const logOutAfterwards = async (key: string) => {
         const explanation = await explain(key);
+        if (action === "second save") {
+          await store.set("id", data, HOUR_MS);
+        }
         await store.destroy("id");
         return explanation;
       };
@@ -306,10 +310,12 @@ function testKoaStore(loadHost: () => { Koa: typeof Koa; createSession: typeof c
       await store.get("id");
       await store.destroy("id");
 
-      const withoutTags = (request: string) => request.replace(/timestamp=\d+&|&attempt=1/g, "");
+      const withoutTags = (request: string) =>
+        request.replace(/timestamp=\d+&|&attempt=1|%23[0-9a-f]+/g, "");
       expect(fixture.requests.map(withoutTags)).to.deep.equal([
         `PUT /kv/session/id?ttl=60s&w=${level}&timeout=9s`,
         `GET /kv/session/id?r=${level}&timeout=9s`,
+        `DELETE /kv/session/ended?w=${level}&timeout=9s`,
         `DELETE /kv/session/id?w=${level}&timeout=9s`,
       ]);
     });
