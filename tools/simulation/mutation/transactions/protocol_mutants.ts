@@ -163,7 +163,7 @@ export const PROTOCOL_MUTANTS: Readonly<Record<string, Mutant>> = {
   "transactions: a refusal is not decided": {
     file: "replication/atomic/transaction/coordinator.ts",
     original: "if (highestStamp(votes) > ballot &&",
-    replacement: "if (decision.keys.length > 0 && highestStamp(votes) > ballot &&",
+    replacement: "if (decision.keys.some(({ entry }) => entry) && highestStamp(votes) > ballot &&",
     caughtBy: "transaction-refusal-after-abort",
   },
   "transactions: an outbid decision counts": {
