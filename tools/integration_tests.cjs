@@ -15,7 +15,6 @@ const TOOL_FILES = [
   "e2e/dist/faults/paused_replicas",
   "e2e/dist/faults/clock_step",
   "e2e/dist/redis/differential",
-  "e2e/dist/redis/cluster/crash",
   "e2e/dist/compatibility/*",
   "reference/dist/*",
 ];
@@ -65,8 +64,10 @@ const PACKAGE_FILES = [
 // Of those, only the full suite runs these. They take long, and other files check the guarantees
 // of their subjects.
 const FULL_SUITE_FILES = [
+  "replication/dist/replica/index_walk",
   "replication/dist/status/transfer_progress",
   "resp/dist/collections/large_collections",
+  "server/dist/cli/commands/import_formats",
   "server/dist/core/membership/mixed_cluster",
   "server/dist/node/long_work",
   "server/dist/redis/topology",

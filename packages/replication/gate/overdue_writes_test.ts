@@ -47,7 +47,7 @@ function createSignal(): { promise: Promise<void>; resolve: () => void } {
 }
 
 for (const role of ["first", "outsider"] as const) {
-  describe(`Overdue writes on ${role === "first" ? "a replica" : "a node without the key"}`, () => {
+  describe(`Overdue writes on ${role === "first" ? "a replica" : "a node without the key @slow"}`, () => {
     let cluster: StaticCluster;
     let node: TestNode;
     let other: TestNode;

@@ -61,7 +61,7 @@ describe("Concurrent transfers through three nodes", function () {
 
   for (const [fault, strike, recover] of [
     ["crashes", () => victim.kill(), () => victim.start()],
-    ["hangs", () => victim.pause(), () => victim.resume()],
+    ["hangs @slow", () => victim.pause(), () => victim.resume()],
   ] as const) {
     it(`all succeed, once and whole, while their clients' first node ${fault}`, async () => {
       const urls = nodes.map(({ url }) => url);

@@ -34,14 +34,7 @@ const PARTS = PAGES.flatMap(([page, url]) =>
 );
 
 /** The pages that a new user follows first. Only the full suite runs the others. */
-const FIRST_PAGES = [
-  "repository-README",
-  "getting_started",
-  "guide",
-  "embedding",
-  "integrations",
-  "locks",
-];
+const FIRST_PAGES = ["repository-README", "getting_started", "guide", "integrations"];
 
 const OPTIONAL_PROGRAMS = /\b(?:redis-cli|openssl)\b|^python3\b|^go\b/gm;
 

@@ -195,7 +195,7 @@ describe("The Redis port of a node, compared with redis-server", function () {
     await fc.assert(property, { numRuns: PROPERTY_RUNS, includeErrorInReport: true });
   });
 
-  it("pages through large collections, trims them and empties them", async () => {
+  it("pages through large collections, trims them and empties them @slow", async () => {
     using both = await connectToBoth();
     const names = Array.from({ length: 10_000 }, (_, index) => `m${index}`);
     const everyNth = (step: number) => names.filter((_, index) => index % step === 0);
@@ -264,7 +264,7 @@ describe("The Redis port of a node, compared with redis-server", function () {
     );
   });
 
-  it("leaves a key in the same state after each command", async () => {
+  it("leaves a key in the same state after each command @slow", async () => {
     const property = fc.asyncProperty(transitions, expectSameReplies);
 
     await fc.assert(property, { numRuns: 2 * PROPERTY_RUNS, includeErrorInReport: true });

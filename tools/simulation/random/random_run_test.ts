@@ -7,7 +7,8 @@ import { randomRun, type RunSummary } from "./random_run.ts";
 describeSimulation("randomRun", () => {
   it("finds no violation up to the first run that replaces a member", async () => {
     let replacedMembers = 0;
-    for (let seed = 1; seed <= 20 && replacedMembers === 0; seed++) {
+    // The run of seed 1 takes more than twice as long, and is left to the whole simulation.
+    for (let seed = 2; seed <= 20 && replacedMembers === 0; seed++) {
       const summary = await randomRun(seed);
       expect(summary.acknowledgedWrites).to.be.greaterThan(0);
       replacedMembers = summary.replacedMembers;

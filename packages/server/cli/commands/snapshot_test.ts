@@ -147,7 +147,7 @@ describe("dnd snapshot", () => {
     return JSON.parse(stdout) as RestoreResult;
   }
 
-  it("refuses to choose between a quorum snapshot and a later rescue", async () => {
+  it("refuses to choose between a quorum snapshot and a later rescue @slow", async () => {
     const rescue = await relabel("rescue.tar", { consistency: "one", time: LATER });
 
     for (const flags of ["", " --partial"]) {
@@ -195,7 +195,7 @@ describe("dnd snapshot", () => {
     expect(await restored.entry("purged")).to.equal(undefined);
   });
 
-  it("restores the partitions that it has with --partial, and reports the others", async () => {
+  it("restores the partitions that it has with --partial, and reports the others @slow", async () => {
     const part = await relabel("part.tar", { partitions: [partitionOf("user/1")] });
     const refusal = await runInProcess(`snapshot restore ${part} --data-dir ${dataDir}`);
 
@@ -208,7 +208,7 @@ describe("dnd snapshot", () => {
     expect(await restored.get("user/1")).to.equal("Jack");
   });
 
-  it("falls back to an older file with --partial if a later one is truncated", async () => {
+  it("falls back to an older file with --partial if a later one is truncated @slow", async () => {
     const truncated = await relabel("truncated.tar", { time: LATER });
     truncateSync(truncated, 100_000);
 
@@ -333,7 +333,7 @@ describe("dnd snapshot", () => {
     expect(readdirSync(scratch)).to.deep.equal([]);
   });
 
-  it("survives a hangup without a terminal, as under nohup", async () => {
+  it("survives a hangup without a terminal, as under nohup @slow", async () => {
     const { child, result } = spawnDnd("snapshot", "restore", "-", "--data-dir", dataDir);
     const bytes = readFileSync(file);
     child.stdin.write(bytes.subarray(0, 20_000));
