@@ -103,7 +103,7 @@ export function schedule(rate: number, onDue: (dueAt: number) => void): () => vo
     for (const now = performance.now(); dueAt <= now; dueAt += intervalMs) {
       onDue(dueAt);
     }
-    timer = setTimeout(catchUp, Math.ceil(dueAt - performance.now()));
+    timer = setTimeout(catchUp, Math.max(0, Math.ceil(dueAt - performance.now())));
   };
   catchUp();
   return () => clearTimeout(timer);

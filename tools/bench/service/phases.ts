@@ -107,7 +107,7 @@ async function expire({ deployment, recorder, options }: Bench): Promise<void> {
   const isPrepared = await recorder.measure("pre-expire", async ({ signal, mark }) => {
     const expiresAt = await writeExpiring(deployment, options.expiringKeys, signal);
     mark("written");
-    await setTimeout(expiresAt - Date.now(), undefined, { signal });
+    await setTimeout(Math.max(0, expiresAt - Date.now()), undefined, { signal });
   });
   if (!isPrepared) {
     return;
