@@ -50,7 +50,7 @@ const USAGE = `Usage: bench:features [--only <features>] [--via <interfaces>] [o
   --quorum     makes the client name the level quorum, for a checkout with another default
   --profile    a directory for a CPU profile of each node`;
 
-/** The sizes of a run are within this share of the usual ones. */
+/** A run's sizes are smaller than the usual ones by up to this share, so none passes a limit. */
 const SIZE_JITTER = 0.1;
 
 const MAX_SAMPLES = 500;
@@ -130,7 +130,7 @@ async function measure(
   names: readonly FeatureName[],
   { scales, seconds }: { scales: number[]; seconds: number },
 ): Promise<Row[]> {
-  const jitter = 1 + SIZE_JITTER * (2 * Math.random() - 1);
+  const jitter = 1 - SIZE_JITTER * Math.random();
   const sharedCases = new Map<number, Case>();
   const stored = new Map<Case, Set<Interface["store"]>>();
   const rows: Row[] = [];
