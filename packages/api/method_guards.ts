@@ -1,6 +1,6 @@
 // The arguments of every method of a client or an embedded node. Both are guarded by this table, so
 // they refuse the same calls, and a new method or option does not compile without its entry.
-import type { AdminApi } from "./admin.ts";
+import type { AdminApi } from "./admin/admin.ts";
 import { invalidArgument, mapOperations } from "./errors.ts";
 import type { KeyValue, TransactionOperation } from "./key_value.ts";
 import { checkArgument, checkOptions, type OptionTypes, type TypeName } from "./option_types.ts";

@@ -1,7 +1,9 @@
 /**
- * The definitions that dnd's client and server share: the `KeyValue` interface, the error class,
- * the value codec and the JSON formats of the HTTP API. It has no dependencies, and also runs in
- * browsers.
+ * What several packages of dnd must agree on: the interfaces `KeyValue` and `AdminApi` with the
+ * checks of their arguments, the error class, the hash of a key, the value codec with JSON Merge
+ * Patch, and the formats of the HTTP API and of exports. Every other package with a part in a
+ * request builds on it, from the client to the store. It does no I/O, depends only on `crc-32`, and
+ * also runs in browsers.
  *
  * @example
  * ```ts
@@ -30,7 +32,7 @@ export type {
   InitOptions,
   InitResult,
   RemovalResult,
-} from "./admin.ts";
+} from "./admin/admin.ts";
 export type {
   CacheStatus,
   ClusterInfo,
@@ -46,12 +48,12 @@ export type {
   Ring,
   RingMember,
   TaskProgress,
-} from "./cluster.ts";
+} from "./admin/cluster.ts";
 export { CLUSTER_TIME, type ClusterTimeSource, type TimeBounds } from "./cluster_time.ts";
-export { describeMemberState, ISSUE_CODES } from "./cluster.ts";
+export { describeMemberState, ISSUE_CODES } from "./admin/cluster.ts";
 export { createDegradedReporter, type DegradedAnswer, type DegradedOptions } from "./degraded.ts";
-export type { ClusterEvent, History, TrafficSample } from "./history.ts";
-export type { BusyKey, SlowOperation, Top } from "./top.ts";
+export type { ClusterEvent, History, TrafficSample } from "./admin/history.ts";
+export type { BusyKey, SlowOperation, Top } from "./admin/top.ts";
 export { BUCKETS_PER_PARTITION, hashKey, PARTITION_COUNT, SLOT_COUNT, slotOf } from "./key_hash.ts";
 export type {
   BatchOperation,
@@ -122,7 +124,7 @@ export {
   type OperationWith,
 } from "./operations.ts";
 export { BulkWrite } from "./bulk_write.ts";
-export { addImportFailure, withImportProgress } from "./import_failures.ts";
+export { addImportFailure, withImportProgress } from "./admin/import_failures.ts";
 export {
   DEADLINE_GRACE_MS,
   DEFAULT_TIMEOUT_MS,

@@ -14,10 +14,13 @@ import {
 } from "@dnd/api";
 
 /** One operation in the body of `POST /transaction`. */
-export type WireStep = Omit<WireOperation, "op"> & Pick<TransactionOperation, "op">;
+type WireTransactionOperation = Omit<WireOperation, "op"> & Pick<TransactionOperation, "op">;
 
 /** Converts an operation of a transaction to its wire format. */
-export function encodeStep(operation: TransactionOperation, { raw }: { raw?: boolean }): WireStep {
+export function encodeTransactionOperation(
+  operation: TransactionOperation,
+  { raw }: { raw?: boolean },
+): WireTransactionOperation {
   if (operation.op === "check") {
     // A check has the fields of a delete.
     return { ...encodeOperation({ ...operation, op: "delete" }), op: "check" };

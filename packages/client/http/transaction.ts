@@ -12,7 +12,7 @@ import {
   type WireResult,
 } from "@dnd/api";
 import { decodeBatchResult, decodeRawResult, decodeResults } from "./decode.ts";
-import { encodeStep } from "./encode.ts";
+import { encodeTransactionOperation } from "./encode.ts";
 import { Call, type CallDescription } from "./failover/call.ts";
 import type { Answer } from "./failover/decide.ts";
 import type { Send } from "./delivery/send.ts";
@@ -39,11 +39,11 @@ interface Reply {
 /** Sends `POST /transaction`. */
 export async function sendTransaction<T>(
   transport: Transport,
-  steps: readonly TransactionOperation[],
+  given: readonly TransactionOperation[],
   options: TransactionOptions,
   batcher: AutoBatcher,
 ): Promise<BatchResult<T>[]> {
-  const operations = mapOperations(steps, (step) => encodeStep(step, options));
+  const operations = mapOperations(given, (each) => encodeTransactionOperation(each, options));
   const text = JSON.stringify({ ops: operations });
   const { results } = await deliver(transport, { text, operations }, options, batcher);
 

@@ -26,10 +26,10 @@ const DEFAULT_PATH = "/usr/bin:/bin";
 
 /**
  * A shell script that becomes the command once it has read a line, and exits if `dnd` dies first.
- * The watchdog needs the id of the session, so it starts second. Without the gate, a command would
- * survive a kill of `dnd` between the two starts.
+ * The watchdog needs the id of the session, so it starts second. Without the launcher, a command
+ * would survive a kill of `dnd` between the two starts.
  */
-const GATE_SCRIPT = '(read -r line <&3) && exec "$@" 3<&-';
+const LAUNCHER_SCRIPT = '(read -r line <&3) && exec "$@" 3<&-';
 
 /**
  * A shell script that kills the session whose id is $0 if `dnd` dies. A normal exit sends the
@@ -144,7 +144,7 @@ function readStat(pid: string): { group: number; session: number; hasExited: boo
   }
 }
 
-/** Starts a command behind the gate, and opens the gate once the watchdog runs. */
+/** Starts the launcher of a command, and lets it proceed once the watchdog runs. */
 async function startWatched(
   [program = "", ...args]: readonly string[],
   env: NodeJS.ProcessEnv,
@@ -155,7 +155,7 @@ async function startWatched(
   // but resets SHELLOPTS. Its flags keep it from running startup files and importing functions.
   const needsBash = Object.keys(env).some((name) => !/^[a-z_]\w*$/i.test(name));
   const [shell, ...flags] = needsBash && existsSync(BASH) ? [BASH, "--norc", "-p"] : [SHELL];
-  const child = spawn(shell, [...flags, "-c", GATE_SCRIPT, "dnd", program, ...args], {
+  const child = spawn(shell, [...flags, "-c", LAUNCHER_SCRIPT, "dnd", program, ...args], {
     env,
     stdio: ["inherit", "inherit", "inherit", "pipe"],
     detached: true,
@@ -163,7 +163,7 @@ async function startWatched(
   await once(child, "spawn");
 
   // A write to either shell fails only if it has been killed, and then has nothing to be told.
-  const gate = (child.stdio[3] as Writable).on("error", () => {});
+  const launcher = (child.stdio[3] as Writable).on("error", () => {});
   try {
     const watchdog = spawn(SHELL, ["-c", WATCHDOG_SCRIPT, String(child.pid)], {
       stdio: ["pipe", "ignore", "ignore"],
@@ -171,15 +171,15 @@ async function startWatched(
     });
     await once(watchdog, "spawn");
     watchdog.stdin.on("error", () => {});
-    gate.write("\n");
+    launcher.write("\n");
     return { child, watchdog };
   } finally {
-    gate.end();
+    launcher.end();
   }
 }
 
 /**
- * The gate could report a missing program only by an exit code, as if the command had run.
+ * The launcher could report a missing program only by an exit code, as if the command had run.
  *
  * @throws the system error if the program is missing or not executable
  */

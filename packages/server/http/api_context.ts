@@ -1,6 +1,6 @@
 import type { RemovalResult } from "@dnd/api";
 import type { Core } from "../core/core.ts";
-import type { CallGate } from "../limits/call_gate.ts";
+import type { ActiveCalls } from "../limits/active_calls.ts";
 import type { Metrics } from "../metrics/metrics.ts";
 import type { ChangeLog } from "../services/watch/change_log.ts";
 import type { ResourceLimits } from "./limits/resource_limits.ts";
@@ -12,7 +12,7 @@ export interface ApiContext {
   changes: ChangeLog;
   metrics: Metrics;
   limits: ResourceLimits;
-  gate: CallGate;
+  calls: ActiveCalls;
   access: AccessControl;
   /** Decommissions the node. Resolves once it has left its cluster; the ports then close. */
   leave: () => Promise<RemovalResult>;

@@ -20,19 +20,19 @@ import { identifyRequest, recordRequest } from "./middleware/observability.ts";
 import { openApiRoute } from "./openapi.ts";
 import type { Middleware, RequestContext, RequestState } from "./request_context.ts";
 import type { Route } from "./route.ts";
+import { clusterRoutes } from "./routes/admin/cluster.ts";
+import { grantsRoute } from "./routes/admin/grants.ts";
+import { healthRoutes } from "./routes/admin/health.ts";
+import { ringRoutes } from "./routes/admin/ring.ts";
+import { topRoute } from "./routes/admin/top.ts";
 import { incrementRoute, patchRoute } from "./routes/atomic.ts";
 import { exportRoute, importRoute, snapshotRoute } from "./routes/backup.ts";
 import { batchRoute } from "./routes/batch.ts";
-import { clusterRoutes } from "./routes/cluster.ts";
-import { grantsRoute } from "./routes/grants.ts";
-import { healthRoutes } from "./routes/health.ts";
 import { deleteRoute, getRoute, putRoute } from "./routes/kv.ts";
 import { deletePrefixRoute, listRoute } from "./routes/list.ts";
-import { ringRoutes } from "./routes/ring.ts";
 import { dashboardRoutes, docsRoutes } from "./routes/static.ts";
-import { topRoute } from "./routes/top.ts";
 import { transactionRoute } from "./routes/transaction.ts";
-import { watchRoute } from "./routes/watch.ts";
+import { watchRoute } from "./routes/watch/watch.ts";
 
 /** Creates a Koa app that serves the API and nothing else. */
 export function createApp(api: ApiContext): Koa<RequestState> {
@@ -178,7 +178,7 @@ function createRouter(
         // A client in a browser needs the CORS headers to see that its node is ready again.
         checkOrigin(settings, ctx);
       }
-      return api.gate.run(() => api.limits.serve(route, ctx));
+      return api.calls.run(() => api.limits.serve(route, ctx));
     };
     router[route.method](toRouterPath(route), toMiddleware(serveRoute, route));
   }

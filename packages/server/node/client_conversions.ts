@@ -86,7 +86,7 @@ export function toOperation(given: client.BatchOperation): Operation {
  *
  * @throws {DndError} `too-many-requests` if the copy does not fit
  */
-export function toLeasedStep(
+export function toLeasedOperation(
   operation: client.TransactionOperation,
   lease: MemoryLease,
 ): TransactionOperation {
@@ -94,13 +94,13 @@ export function toLeasedStep(
     return normalizePreconditions(operation);
   }
 
-  const step = toOperation(operation);
+  const converted = toOperation(operation);
   // Stop counting at the limit, so that a transaction beyond it is not told to retry.
-  const bytes = Math.min(lease.bytes + valueBytesOf(step), TRANSACTION_LIMITS.maxWrittenBytes);
+  const bytes = Math.min(lease.bytes + valueBytesOf(converted), TRANSACTION_LIMITS.maxWrittenBytes);
   if (!lease.tryResize(bytes)) {
     throw REJECTIONS.memory;
   }
-  return step;
+  return converted;
 }
 
 export function toBatchResult<T>(

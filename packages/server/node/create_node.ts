@@ -119,7 +119,7 @@ async function serve(
     changes,
     metrics,
     limits,
-    gate: shutdown.gate,
+    calls: shutdown.calls,
     leave: () => shutdown.leave(),
   });
   redis.serve({

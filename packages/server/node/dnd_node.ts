@@ -17,39 +17,39 @@ import { Trace } from "../core/activity/trace.ts";
 import type { Core } from "../core/core.ts";
 import { waitUntilReady } from "../core/readiness.ts";
 import type { HttpApi, KoaMiddleware } from "../http/http_api.ts";
+import type { ActiveCalls } from "../limits/active_calls.ts";
 import type { ByteBudget } from "../limits/byte_budget.ts";
-import type { CallGate } from "../limits/call_gate.ts";
 import type { Metrics } from "../metrics/metrics.ts";
 import { hasImportFailed } from "../metrics/operation_metrics.ts";
 import { isServerFailure } from "../metrics/traffic_history.ts";
 import type { RedisApi } from "../redis/redis_api.ts";
-import { EMBEDDED_CALLER } from "../services/audit.ts";
-import { exportLines, importLines } from "../services/backup.ts";
-import { type OperationResult, runBatch } from "../services/batch.ts";
 import {
   describeCluster,
   forgetMember,
   initCluster,
   joinCluster,
   recordLeaveRequest,
-} from "../services/cluster.ts";
+} from "../services/admin/cluster.ts";
+import { explainKey } from "../services/admin/explain.ts";
+import { describeHistory } from "../services/admin/history.ts";
+import { describeRing, updateRing } from "../services/admin/ring.ts";
+import { describeTop } from "../services/admin/top.ts";
+import { EMBEDDED_CALLER } from "../services/audit.ts";
+import { exportLines, importLines } from "../services/backup/backup.ts";
+import { type OperationResult, runBatch } from "../services/batch.ts";
 import { execute, requestFor, requireCluster, withDeadline } from "../services/execute.ts";
-import { explainKey } from "../services/explain.ts";
-import { describeHistory } from "../services/history.ts";
 import { toDecodedItem } from "../services/item.ts";
 import { listPage, scanEntries } from "../services/list.ts";
 import { deletePrefix, finishDelete } from "../services/prefix_delete.ts";
-import { describeRing, updateRing } from "../services/ring.ts";
-import type { ChangeLog } from "../services/watch/change_log.ts";
-import { describeTop } from "../services/top.ts";
 import { runTransaction } from "../services/transaction.ts";
+import type { ChangeLog } from "../services/watch/change_log.ts";
 import { watchFromPresent } from "../services/watch/initial.ts";
 import { CallRecorder } from "./call_recorder.ts";
 import {
   toBatchResult,
   toChange,
   toExpiryProperty,
-  toLeasedStep,
+  toLeasedOperation,
   toListedItem,
   toOperation,
   toUpdateResult,
@@ -105,17 +105,17 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
   readonly #budget: ByteBudget;
   readonly #changes: ChangeLog;
   readonly #metrics: Metrics;
-  readonly #calls: CallRecorder;
+  readonly #recorder: CallRecorder;
   readonly #http: HttpApi;
   readonly #shutdown: Shutdown;
-  readonly #gate: CallGate;
+  readonly #calls: ActiveCalls;
   readonly #reportDegraded: NodeComponents["reportDegraded"];
   /**
    * Runs reloads one at a time. Otherwise a slow reload could finish last, and restore the
    * credentials that a later one has revoked.
    */
   readonly #reloadQueue = new Semaphore(1);
-  /** These bypass the gate, so that an accepted call such as `update()` can take all its steps. */
+  /** These are not refused during a shutdown, so that an accepted call such as `update()` can take all its steps. */
   readonly #steps: LockTarget["store"] & Pick<client.KeyValue, "transaction"> = {
     entry: async <T>(key: string, options: client.ReadOptions = {}) => {
       const { result, request } = await this.#execute({ op: "get", key }, options);
@@ -139,12 +139,12 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
       const trace = new Trace("transaction");
       const request = new ClientRequest({ timeoutMs, signal, trace });
       const lease = this.#budget.lease();
-      const parse = (operation: client.TransactionOperation) => toLeasedStep(operation, lease);
+      const parse = (operation: client.TransactionOperation) => toLeasedOperation(operation, lease);
       const running = runTransaction(this.#core, operations, parse, { w, request }).finally(() =>
         lease.release(),
       );
       const count = operations.length;
-      const results = await this.#calls.record(running, { signal, trace, count });
+      const results = await this.#recorder.record(running, { signal, trace, count });
       return results.map((result) => toBatchResult<T>(result, { raw }));
     },
   };
@@ -167,10 +167,10 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
     this.#budget = budget;
     this.#changes = changes;
     this.#metrics = metrics;
-    this.#calls = new CallRecorder(metrics.operations.embedded, core);
+    this.#recorder = new CallRecorder(metrics.operations.embedded, core);
     this.#http = http;
     this.#shutdown = shutdown;
-    this.#gate = shutdown.gate;
+    this.#calls = shutdown.calls;
     this.#reportDegraded = reportDegraded;
 
     this.id = core.id;
@@ -189,7 +189,7 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
   }
 
   put(key: string, value: unknown, options: client.PutOptions = {}): Promise<client.WriteResult> {
-    return this.#gate.run(() => this.#steps.put(key, value, options));
+    return this.#calls.run(() => this.#steps.put(key, value, options));
   }
 
   async get<T = unknown>(key: string, options?: client.ReadOptions): Promise<T | undefined> {
@@ -201,11 +201,11 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
     key: string,
     options: client.ReadOptions = {},
   ): Promise<client.ItemWithValue<T> | undefined> {
-    return this.#gate.run(() => this.#steps.entry<T>(key, options));
+    return this.#calls.run(() => this.#steps.entry<T>(key, options));
   }
 
   delete(key: string, options: client.WriteOptions = {}): Promise<client.DeleteResult> {
-    return this.#gate.run(() => this.#steps.delete(key, options));
+    return this.#calls.run(() => this.#steps.delete(key, options));
   }
 
   async touch(
@@ -213,7 +213,7 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
     options: client.TouchOptions = {},
   ): Promise<client.WriteResult | undefined> {
     try {
-      const { result } = await this.#gate.run(() =>
+      const { result } = await this.#calls.run(() =>
         this.#execute({ ...normalizePreconditions(options), op: "touch", key }, options),
       );
       return toWriteResult(result);
@@ -229,7 +229,7 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
     key: string,
     options: client.IncrementOptions = {},
   ): Promise<client.UpdateResult<number>> {
-    const { result } = await this.#gate.run(() =>
+    const { result } = await this.#calls.run(() =>
       this.#execute({ ...normalizePreconditions(options), op: "increment", key }, options),
     );
     return toUpdateResult(result);
@@ -241,7 +241,7 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
     options: client.PatchOptions = {},
   ): Promise<client.UpdateResult<T>> {
     const value = encodePatch(patch);
-    const { result } = await this.#gate.run(() =>
+    const { result } = await this.#calls.run(() =>
       this.#execute({ ...normalizePreconditions(options), op: "patch", key, value }, options),
     );
     return toUpdateResult(result, options);
@@ -258,26 +258,26 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
     };
 
     const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
-    return this.#gate.run(() =>
+    return this.#calls.run(() =>
       runUpdate({ key, store: this.#steps, write }, fn, { ...options, timeoutMs }),
     );
   }
 
   lock(key: string, options?: client.LockOptions): Promise<client.Lock> {
-    return this.#gate.run(() =>
-      acquireLock({ key, store: this.#steps, closing: this.#gate.closing }, options),
+    return this.#calls.run(() =>
+      acquireLock({ key, store: this.#steps, closing: this.#calls.closing }, options),
     );
   }
 
   /** Deletes all keys with a prefix. `timeoutMs` applies to each batch of up to 1,000 keys. */
   deletePrefix(prefix: string, options?: client.DeletePrefixOptions): Promise<number> {
-    const deletion = this.#gate.run(() =>
+    const deletion = this.#calls.run(() =>
       finishDelete(
         deletePrefix(this.#core, prefix, { ...options, caller: EMBEDDED_CALLER }),
         options?.onProgress,
       ),
     );
-    return this.#calls.record(deletion, {
+    return this.#recorder.record(deletion, {
       signal: options?.signal,
       trace: new Trace("deletePrefix"),
     });
@@ -291,10 +291,10 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
     const { timeoutMs, signal } = options;
     const trace = new Trace("list");
     const request = new ClientRequest({ timeoutMs, signal, trace });
-    const listing = this.#gate.run(() =>
+    const listing = this.#calls.run(() =>
       listPage(this.#core, this.#changes, { ...options, request }),
     );
-    const { entries, ...page } = await this.#calls.record(listing, { signal, trace });
+    const { entries, ...page } = await this.#recorder.record(listing, { signal, trace });
     this.#reportIf(page.degraded, "list");
 
     const items = entries.map((entry) => toListedItem<T>(entry, options));
@@ -306,10 +306,10 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
   ): AsyncGenerator<client.ItemWithValue<T>, void>;
   entries<T = unknown>(options?: client.EntriesOptions): AsyncGenerator<client.Item<T>, void>;
   async *entries<T>(options: client.EntriesOptions = {}): AsyncGenerator<client.Item<T>, void> {
-    this.#gate.closing.throwIfAborted();
+    this.#calls.closing.throwIfAborted();
     const { prefix = "", limit: totalLimit, ...scan } = options;
     const pages = scanEntries(this.#core, prefix, { ...scan, totalLimit });
-    for await (const { entries, ...mark } of this.#calls.recordStream(pages, options)) {
+    for await (const { entries, ...mark } of this.#recorder.recordStream(pages, options)) {
       this.#reportIf(mark.degraded, "list");
       yield* entries.map((entry) => Object.assign(toListedItem<T>(entry, options), mark));
     }
@@ -320,8 +320,8 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
     options?: client.BatchOptions,
   ): Promise<client.BatchResult<T>[]> {
     const trace = new Trace("batch");
-    const running = this.#gate.run(() => this.#runBatch(operations, trace, options));
-    const results = await this.#calls.record(running, {
+    const running = this.#calls.run(() => this.#runBatch(operations, trace, options));
+    const results = await this.#recorder.record(running, {
       signal: options?.signal,
       trace,
       count: operations.length,
@@ -336,7 +336,7 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
     operations: readonly client.TransactionOperation[],
     options?: client.TransactionOptions,
   ): Promise<client.BatchResult<T>[]> {
-    return this.#gate.run(() => this.#steps.transaction<T>(operations, options));
+    return this.#calls.run(() => this.#steps.transaction<T>(operations, options));
   }
 
   transact<R>(
@@ -344,7 +344,7 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
     options: client.TransactOptions = {},
   ): Promise<R> {
     const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
-    return this.#gate.run(() => runTransact(this.#steps, fn, { ...options, timeoutMs }));
+    return this.#calls.run(() => runTransact(this.#steps, fn, { ...options, timeoutMs }));
   }
 
   watch<T = unknown>(
@@ -362,7 +362,7 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
   watch<T>(
     options: client.InitialWatchOptions = {},
   ): AsyncGenerator<client.Change<T> | client.Synced, void> {
-    return this.#calls.recordStream(this.#watch<T>(options), options);
+    return this.#recorder.recordStream(this.#watch<T>(options), options);
   }
 
   /**
@@ -373,12 +373,12 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
    * members of its cluster have none, or the reverse.
    */
   async ready(options?: client.CallOptions): Promise<void> {
-    this.#gate.closing.throwIfAborted();
+    this.#calls.closing.throwIfAborted();
     return withDeadline((signal) => waitUntilReady(this.#core, signal), options);
   }
 
   readiness(options?: client.CallOptions): Promise<client.Readiness> {
-    if (this.#gate.closing.aborted) {
+    if (this.#calls.closing.aborted) {
       return Promise.resolve({ ready: false });
     }
     return withDeadline(() => this.#core.readiness(), options);
@@ -399,7 +399,7 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
   }
 
   top(options?: client.CallOptions): Promise<client.Top> {
-    return this.#gate.run(() => withDeadline(() => describeTop(this.#core), options));
+    return this.#calls.run(() => withDeadline(() => describeTop(this.#core), options));
   }
 
   ring(): Promise<client.Ring> {
@@ -407,16 +407,16 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
   }
 
   setRing(update: { replicas: number | "all" }): Promise<void> {
-    return this.#gate.run(() => updateRing(this.#core, update, EMBEDDED_CALLER));
+    return this.#calls.run(() => updateRing(this.#core, update, EMBEDDED_CALLER));
   }
 
   explain(key: string, options?: client.CallOptions): Promise<client.KeyDiagnostics> {
-    return this.#gate.run(() => withDeadline(() => explainKey(this.#core, key), options));
+    return this.#calls.run(() => withDeadline(() => explainKey(this.#core, key), options));
   }
 
   async *export(options: client.ExportOptions = {}): AsyncGenerator<client.ExportLine, void> {
-    this.#gate.closing.throwIfAborted();
-    yield* this.#calls.recordStream(exportLines(this.#core, options), options);
+    this.#calls.closing.throwIfAborted();
+    yield* this.#recorder.recordStream(exportLines(this.#core, options), options);
   }
 
   /** Stores the lines of an export. `timeoutMs` applies to each batch of up to 500 lines. */
@@ -424,8 +424,8 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
     lines: Iterable<client.ExportLine | string> | AsyncIterable<client.ExportLine | string>,
     options?: client.ImportOptions,
   ): Promise<client.ImportResult> {
-    const importing = this.#gate.run(() => importLines(this.#core, lines, options));
-    return this.#calls.record(importing, {
+    const importing = this.#calls.run(() => importLines(this.#core, lines, options));
+    return this.#recorder.record(importing, {
       signal: options?.signal,
       countFailures: (result) => Number(hasImportFailed(result)),
     });
@@ -436,16 +436,16 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
   }
 
   async init(options?: client.InitOptions): Promise<client.InitResult> {
-    this.#gate.closing.throwIfAborted();
+    this.#calls.closing.throwIfAborted();
     return initCluster(this.#core, options);
   }
 
   join(seeds: readonly string[]): Promise<void> {
-    return this.#gate.run(() => joinCluster(this.#core, seeds));
+    return this.#calls.run(() => joinCluster(this.#core, seeds));
   }
 
   forget(memberId: string, options?: client.ForgetOptions): Promise<client.RemovalResult> {
-    return this.#gate.run(() =>
+    return this.#calls.run(() =>
       forgetMember(this.#core, memberId, { ...options, caller: EMBEDDED_CALLER }),
     );
   }
@@ -455,7 +455,7 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
    * directory can then be used again only with the `rejoin` option.
    */
   async leave(): Promise<client.RemovalResult> {
-    const result = await this.#gate.run(() => {
+    const result = await this.#calls.run(() => {
       recordLeaveRequest(this.#core, EMBEDDED_CALLER);
       return this.#shutdown.leave();
     });
@@ -509,7 +509,7 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
 
     const request = new ClientRequest({ timeoutMs, signal, trace });
     const execution = execute(this.#core, operation, { r, w, request });
-    const result = await this.#calls.record(execution, { signal, trace });
+    const result = await this.#recorder.record(execution, { signal, trace });
     this.#reportIf(request.isDegraded, operation.op, operation.key);
     return { result, request };
   }

@@ -13,7 +13,7 @@ import { resultWithin } from "@dnd/async";
 import { type Core, OPERATION_DRAIN_TIMEOUT_MS } from "../core/core.ts";
 import { closedError } from "../core/readiness.ts";
 import type { HttpApi } from "../http/http_api.ts";
-import { CallGate } from "../limits/call_gate.ts";
+import { ActiveCalls } from "../limits/active_calls.ts";
 import { DRAIN_TIMEOUT_MS } from "../limits/client_port.ts";
 import type { RedisApi } from "../redis/redis_api.ts";
 import type { ChangeLog } from "../services/watch/change_log.ts";
@@ -30,7 +30,7 @@ interface Components {
 
 /** Stops a node on request, or when it must not run in its cluster. */
 export class Shutdown {
-  readonly gate = new CallGate();
+  readonly calls = new ActiveCalls();
   readonly #closing = Promise.withResolvers<DndError | undefined>();
   /** Resolves once the node has closed, to an error if it has shut itself down. */
   readonly closed: Promise<DndError | undefined> = this.#closing.promise;
@@ -60,13 +60,13 @@ export class Shutdown {
   }
 
   /**
-   * Hands off all partitions, and stops the node, as part of a call that has passed the gate. It
+   * Hands off all partitions, and stops the node, as part of a call that `calls` counts. It
    * does not wait for the HTTP ports, because one of them may have to deliver the result.
    */
   async leave(): Promise<RemovalResult> {
     const { core, redis } = this.#components;
-    const result = await redis.leave(core, this.gate.closing);
-    await this.gate.exempt(this.#start().coreClosed);
+    const result = await redis.leave(core, this.calls.closing);
+    await this.calls.exempt(this.#start().coreClosed);
     return result;
   }
 
@@ -82,15 +82,15 @@ export class Shutdown {
     const httpClosed = http.close();
     const redisClosed = redis.close();
 
-    const callsFinished = Promise.all([this.gate.drained, redisClosed]);
+    const callsFinished = Promise.all([this.calls.drained, redisClosed]);
     const coreClosed = resultWithin(callsFinished, GRACE_PERIOD_MS).then(() => core.close());
     const allClosed = Promise.all([coreClosed, httpClosed, redisClosed]).then(() =>
       this.#closing.resolve(fatalError),
     );
     this.#progress = { coreClosed, allClosed };
 
-    // Close the gate last: it aborts the signals of locks, whose listeners may call close().
-    this.gate.close(reason);
+    // Refuse calls last: that aborts the signals of locks, whose listeners may call close().
+    this.calls.close(reason);
     return this.#progress;
   }
 }

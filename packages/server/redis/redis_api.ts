@@ -4,7 +4,7 @@ import type { Credentials } from "../access/credentials.ts";
 import { reachableAddress } from "../addresses.ts";
 import type { Core } from "../core/core.ts";
 import type { NodeSettings } from "../options.ts";
-import { leaveCluster } from "../services/cluster.ts";
+import { leaveCluster } from "../services/admin/cluster.ts";
 import type { RedisContext } from "./context.ts";
 import { ReplicatedKeyspace } from "./keyspace.ts";
 import { RedisServer } from "./server.ts";

@@ -4,7 +4,7 @@ import { expect } from "chai";
 import { Admission } from "@dnd/replication";
 import { IDLE_LIMITS } from "../_test_utils.ts";
 import type { Core } from "../core/core.ts";
-import { importLines } from "./backup.ts";
+import { importLines } from "./backup/backup.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
 
 describe("runBulkBatch", () => {

@@ -71,7 +71,7 @@ export async function checkEntries(lines: AsyncIterable<string>): Promise<Import
   // Only a dry run needs these modules, which are slow to load.
   const { checkContent, checkTtl } = await import("@dnd/store/replica");
   const { toDndError } = await import("../../services/errors.ts");
-  const { parseImportLine } = await import("../../services/import_line.ts");
+  const { parseImportLine } = await import("../../services/backup/import_line.ts");
   const result: ImportResult = { imported: 0, failed: [] };
   let lineNumber = 0;
 

@@ -12,9 +12,9 @@ import type { Core } from "../../core/core.ts";
 import { hasImportFailed } from "../../metrics/operation_metrics.ts";
 import { isServerFailure } from "../../metrics/traffic_history.ts";
 import { callerOf } from "../../services/audit.ts";
-import { exportLines, exportLineSchema, importLines } from "../../services/backup.ts";
+import { exportLines, exportLineSchema, importLines } from "../../services/backup/backup.ts";
+import { streamSnapshot } from "../../services/backup/snapshot.ts";
 import { toDndError } from "../../services/errors.ts";
-import { streamSnapshot } from "../../services/snapshot.ts";
 import type { ApiContext } from "../api_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
@@ -168,7 +168,7 @@ export function importRoute({ core, access, metrics }: ApiContext): Route {
   });
 }
 
-export function snapshotRoute({ core, gate }: ApiContext): Route {
+export function snapshotRoute({ core, calls }: ApiContext): Route {
   return defineRoute({
     operationId: "saveSnapshot",
     method: "get",
@@ -196,7 +196,7 @@ export function snapshotRoute({ core, gate }: ApiContext): Route {
       ctx.type = BINARY_TYPE;
       const disconnected = new AbortController();
       ctx.res.on("close", () => disconnected.abort());
-      const signal = AbortSignal.any([gate.closing, disconnected.signal]);
+      const signal = AbortSignal.any([calls.closing, disconnected.signal]);
       return streamSnapshot(core, { ...query, signal, caller: callerOf(ctx.req.socket) });
     },
   });

@@ -151,7 +151,7 @@ function stringifyPage(page: z.output<typeof pageSchema>): string {
   return JSON.stringify({ ...page, items: [] }).replace('"items":[]', () => `"items":[${items}]`);
 }
 
-export function deletePrefixRoute({ core, gate }: ApiContext): Route {
+export function deletePrefixRoute({ core, calls }: ApiContext): Route {
   return defineRoute({
     operationId: "deletePrefix",
     method: "delete",
@@ -185,7 +185,7 @@ export function deletePrefixRoute({ core, gate }: ApiContext): Route {
           ...options,
           client: { ...client, hasLeft: () => request.isAbandoned },
           // A node that is stopping would wait for the delete, which another node can finish.
-          beforePage: () => gate.closing.throwIfAborted(),
+          beforePage: () => calls.closing.throwIfAborted(),
         });
         ctx.type = NDJSON;
         return streamProgress(ctx, pages, timeoutMs * HEARTBEAT_SHARE_OF_TIMEOUT);

@@ -1,8 +1,8 @@
 // `/grants`: what the caller's own token allows, so that a user interface can offer only that.
 import type { WireGrants } from "@dnd/api";
 import { z } from "zod";
-import { defineRoute, jsonResponse, type Route } from "../route.ts";
-import { nameSchemas } from "../schemas.ts";
+import { defineRoute, jsonResponse, type Route } from "../../route.ts";
+import { nameSchemas } from "../../schemas.ts";
 
 const grantsSchema = z.strictObject({
   read: z.array(z.string()).describe("Prefixes of the keys that the caller may read"),

@@ -1,9 +1,9 @@
 import type { Top } from "@dnd/api";
 import { z } from "zod";
-import type { Core } from "../../core/core.ts";
-import { describeTop } from "../../services/top.ts";
-import { defineRoute, jsonResponse, READS_CLUSTER, type Route } from "../route.ts";
-import { cacheStatusSchema, nameSchemas } from "../schemas.ts";
+import type { Core } from "../../../core/core.ts";
+import { describeTop } from "../../../services/admin/top.ts";
+import { defineRoute, jsonResponse, READS_CLUSTER, type Route } from "../../route.ts";
+import { cacheStatusSchema, nameSchemas } from "../../schemas.ts";
 
 const busyKeySchema = z.strictObject({
   key: z.string(),

@@ -1,8 +1,8 @@
 import type { BusyKey, SlowOperation, Top } from "@dnd/api";
 import type { Messages } from "@dnd/protocol";
-import { sumByKey } from "../core/activity/busy_keys.ts";
-import { selectSlowOperations } from "../core/activity/slowest.ts";
-import type { Core } from "../core/core.ts";
+import { sumByKey } from "../../core/activity/busy_keys.ts";
+import { selectSlowOperations } from "../../core/activity/slowest.ts";
+import type { Core } from "../../core/core.ts";
 import { roundToTenths } from "./ring.ts";
 
 const MAX_BUSY_KEYS = 20;

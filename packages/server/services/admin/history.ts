@@ -1,6 +1,6 @@
 import type { History } from "@dnd/api";
-import type { Core } from "../core/core.ts";
-import { TRAFFIC_INTERVAL_MS, type TrafficHistory } from "../metrics/traffic_history.ts";
+import type { Core } from "../../core/core.ts";
+import { TRAFFIC_INTERVAL_MS, type TrafficHistory } from "../../metrics/traffic_history.ts";
 
 /** Describes the recent traffic of this node, and the cluster events that it has noticed. */
 export function describeHistory({ map, events }: Core, traffic: TrafficHistory): History {

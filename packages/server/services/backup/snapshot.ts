@@ -2,10 +2,10 @@
 import { type ConsistencyLevel, DndError, invalidArgument } from "@dnd/api";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import { strictLevel } from "@dnd/replication";
-import type { Core } from "../core/core.ts";
-import { type ArchiveFile, writeArchive } from "../snapshot/archive.ts";
-import { toJournalFile } from "../snapshot/journal.ts";
-import { requestFor, requireCluster } from "./execute.ts";
+import type { Core } from "../../core/core.ts";
+import { type ArchiveFile, writeArchive } from "../../snapshot/archive.ts";
+import { toJournalFile } from "../../snapshot/journal.ts";
+import { requestFor, requireCluster } from "../execute.ts";
 
 interface SnapshotRequest {
   r?: ConsistencyLevel;

@@ -1,7 +1,7 @@
 // Removing a member can leave a cluster that is healthy, but that the next restart takes down.
 import type { RemovalResult, Ring } from "@dnd/api";
 import { unreachableMembers } from "@dnd/replication";
-import type { Core } from "../core/core.ts";
+import type { Core } from "../../core/core.ts";
 import { describeRing } from "./ring.ts";
 
 /** The smallest number of replicas that still has a majority after one of them fails. */

@@ -1,10 +1,10 @@
 // Liveness and readiness probes, and Prometheus metrics.
 import type { Readiness } from "@dnd/api";
 import { z } from "zod";
-import { withDeadline } from "../../services/execute.ts";
-import type { ApiContext } from "../api_context.ts";
-import { defineRoute, jsonResponse, READS_CLUSTER, type Route } from "../route.ts";
-import { booleanParam, issueSchema, nameSchemas } from "../schemas.ts";
+import { withDeadline } from "../../../services/execute.ts";
+import type { ApiContext } from "../../api_context.ts";
+import { defineRoute, jsonResponse, READS_CLUSTER, type Route } from "../../route.ts";
+import { booleanParam, issueSchema, nameSchemas } from "../../schemas.ts";
 
 const PROMETHEUS_CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 

@@ -1,5 +1,5 @@
+import { DndError } from "../errors.ts";
 import type { ImportResult } from "./admin.ts";
-import { DndError } from "./errors.ts";
 
 /** An import lists this many failed lines, and only counts the rest. */
 const MAX_LISTED_FAILURES = 1000;

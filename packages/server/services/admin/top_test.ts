@@ -3,9 +3,9 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createClient } from "@dnd/client";
 import { expect } from "chai";
-import { eventually, generateKeys, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "../_test_utils.ts";
-import { runDnd, useTemporaryDirectory } from "../cli/_test_utils.ts";
-import { encode, useRedisNodes } from "../redis/_test_utils.ts";
+import { eventually, generateKeys, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "../../_test_utils.ts";
+import { runDnd, useTemporaryDirectory } from "../../cli/_test_utils.ts";
+import { encode, useRedisNodes } from "../../redis/_test_utils.ts";
 
 /** Every write takes longer than this. */
 const EVERYTHING_IS_SLOW = { slowThreshold: "1ms", serverPort: 0 };

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";
 import type { History } from "@dnd/api";
 import { expect } from "chai";
-import { RawClient } from "../../redis/_test_utils.ts";
-import { openSocket, useNode } from "../_test_utils.ts";
+import { RawClient } from "../../../redis/_test_utils.ts";
+import { openSocket, useNode } from "../../_test_utils.ts";
 
 describe("/cluster", () => {
   const api = useNode();

@@ -1,8 +1,8 @@
-import type { DndErrorCode, WriteOutcome } from "./errors.ts";
+import type { DndErrorCode, WriteOutcome } from "../errors.ts";
+import type { CallOptions, ConsistencyLevel } from "../options.ts";
+import type { ExportLine } from "../wire/export_format.ts";
 import type { ClusterInfo, KeyDiagnostics, Readiness, Ring } from "./cluster.ts";
-import type { ExportLine } from "./wire/export_format.ts";
 import type { History } from "./history.ts";
-import type { CallOptions, ConsistencyLevel } from "./options.ts";
 import type { Top } from "./top.ts";
 
 /** Monitoring, membership and backup operations. Results have the same shape as over HTTP. */

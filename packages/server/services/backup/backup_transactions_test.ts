@@ -8,10 +8,10 @@ import { JOURNAL_SPAN_MS, Replicator } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
 import { Clock, diskFullError } from "@dnd/store/replica";
 import { expect } from "chai";
-import { GENEROUS_TIMEOUT, TEST_TIMEOUT_MS, waitUntil } from "../_test_utils.ts";
-import { createNode } from "../node/create_node.ts";
-import type { DndNode } from "../node/dnd_node.ts";
-import { createTestCluster, type TestCluster } from "../testing.ts";
+import { GENEROUS_TIMEOUT, TEST_TIMEOUT_MS, waitUntil } from "../../_test_utils.ts";
+import { createNode } from "../../node/create_node.ts";
+import type { DndNode } from "../../node/dnd_node.ts";
+import { createTestCluster, type TestCluster } from "../../testing.ts";
 
 /** They put the keys `bank/a...` and `bank/z...` on different pages. */
 const FILLERS = Array.from({ length: 1_100 }, (_, index) => `bank/m${index}`);

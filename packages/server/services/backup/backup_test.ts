@@ -5,10 +5,10 @@ import { setTimeout } from "node:timers/promises";
 import type { AdminApi, ExportLine } from "@dnd/api";
 import { createClient } from "@dnd/client";
 import { expect } from "chai";
-import { generateKeys, TEST_TIMEOUT_MS, waitUntil } from "../_test_utils.ts";
-import { runDnd, startStubServer, useTemporaryDirectory } from "../cli/_test_utils.ts";
-import { createNode } from "../node/create_node.ts";
-import type { DndNode } from "../node/dnd_node.ts";
+import { generateKeys, TEST_TIMEOUT_MS, waitUntil } from "../../_test_utils.ts";
+import { runDnd, startStubServer, useTemporaryDirectory } from "../../cli/_test_utils.ts";
+import { createNode } from "../../node/create_node.ts";
+import type { DndNode } from "../../node/dnd_node.ts";
 
 /** More keys than fit on one page. */
 const KEYS = generateKeys(1100);

@@ -1,6 +1,6 @@
 import { expect } from "chai";
-import { MAX_WATCHERS } from "../../services/watch/change_log.ts";
-import { useNode } from "../_test_utils.ts";
+import { MAX_WATCHERS } from "../../../services/watch/change_log.ts";
+import { useNode } from "../../_test_utils.ts";
 
 /** The fields of one server-sent event. */
 interface ServerSentEvent {

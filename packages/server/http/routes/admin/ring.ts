@@ -1,12 +1,12 @@
 // `/ring`, `/partitions` and `/explain`: where partitions and individual keys are placed.
 import { type KeyDiagnostics, MAX_KEY_BYTES, type Ring, type WirePartitions } from "@dnd/api";
 import { z } from "zod";
-import { replicationFactorSchema } from "../../options_schema.ts";
-import { callerOf } from "../../services/audit.ts";
-import { withDeadline } from "../../services/execute.ts";
-import { explainKey } from "../../services/explain.ts";
-import { describeRing, ringUpdateSchema, updateRing } from "../../services/ring.ts";
-import type { ApiContext } from "../api_context.ts";
+import { replicationFactorSchema } from "../../../options_schema.ts";
+import { explainKey } from "../../../services/admin/explain.ts";
+import { describeRing, ringUpdateSchema, updateRing } from "../../../services/admin/ring.ts";
+import { callerOf } from "../../../services/audit.ts";
+import { withDeadline } from "../../../services/execute.ts";
+import type { ApiContext } from "../../api_context.ts";
 import {
   CHANGES_CLUSTER,
   defineRoute,
@@ -14,14 +14,14 @@ import {
   keyFromPath,
   READS_CLUSTER,
   type Route,
-} from "../route.ts";
+} from "../../route.ts";
 import {
   cacheStatusSchema,
   issueSchema,
   memberIdSchema,
   nameSchemas,
   okSchema,
-} from "../schemas.ts";
+} from "../../schemas.ts";
 
 const credentialStatusSchema = z.strictObject({
   clusterKeys: z

@@ -6,7 +6,7 @@
 // health checks to choose another node. If that node is cut off too, the number tells it how long
 // to keep the stream.
 import { performance, sleepInBackground } from "@dnd/async";
-import type { Core } from "../../core/core.ts";
+import type { Core } from "../../../core/core.ts";
 
 const CHECK_INTERVAL_MS = 1_000;
 

@@ -12,8 +12,8 @@ import {
 } from "@dnd/api";
 import { checkValueSize } from "@dnd/replication";
 import { z } from "zod";
-import { decodeBytes } from "./item.ts";
-import { type JsonLimits, parseBoundedJson, validate } from "./validation.ts";
+import { decodeBytes } from "../item.ts";
+import { type JsonLimits, parseBoundedJson, validate } from "../validation.ts";
 
 /** An entry has about twenty tokens. The margin lets the schema explain ordinary mistakes. */
 const LINE_LIMITS: JsonLimits = { maxTokens: 1_000, remedy: "each line must be one entry" };

@@ -22,13 +22,13 @@ import type { Entry, ListedEntry } from "@dnd/protocol";
 import { needsQuorum, strictLevel, type NetworkClient, type Operation } from "@dnd/replication";
 import { checkTtl } from "@dnd/store/replica";
 import { z } from "zod";
-import type { Core } from "../core/core.ts";
-import { runBulkBatch } from "./bulk_batch.ts";
-import { toDndError } from "./errors.ts";
-import { requestFor, requireCluster } from "./execute.ts";
+import type { Core } from "../../core/core.ts";
+import { runBulkBatch } from "../bulk_batch.ts";
+import { toDndError } from "../errors.ts";
+import { requestFor, requireCluster } from "../execute.ts";
+import { toItem } from "../item.ts";
+import { scanToEnd } from "../list.ts";
 import { exportEntrySchema, parseImportLine } from "./import_line.ts";
-import { toItem } from "./item.ts";
-import { scanToEnd } from "./list.ts";
 
 /**
  * A batch of large values ends at this size, before it has the lines of a whole slice. Its copies

@@ -2,20 +2,20 @@
 // https://html.spec.whatwg.org/multipage/server-sent-events.html.
 import { MAX_KEY_BYTES, WATCH_PULSE, writeEtag } from "@dnd/api";
 import { z } from "zod";
-import type { WatchEvent } from "../../services/watch/watch_event.ts";
-import { requireCluster } from "../../services/execute.ts";
-import { stringifyWithValue } from "../../services/embedded_json.ts";
-import { toWireItem } from "../../services/item.ts";
+import { stringifyWithValue } from "../../../services/embedded_json.ts";
+import { requireCluster } from "../../../services/execute.ts";
+import { toWireItem } from "../../../services/item.ts";
 import {
   checkListLevel,
   type InitialOptions,
   UNSYNCED_ID,
   watchFromPresent,
-} from "../../services/watch/initial.ts";
-import type { ApiContext } from "../api_context.ts";
-import { isFromEventSource, RECONNECT_DELAY_MS } from "../event_source.ts";
-import { defineRoute, type Route } from "../route.ts";
-import { booleanParam, consistencyLevel, prefixParam, rawParam } from "../schemas.ts";
+} from "../../../services/watch/initial.ts";
+import type { WatchEvent } from "../../../services/watch/watch_event.ts";
+import type { ApiContext } from "../../api_context.ts";
+import { isFromEventSource, RECONNECT_DELAY_MS } from "../../event_source.ts";
+import { defineRoute, type Route } from "../../route.ts";
+import { booleanParam, consistencyLevel, prefixParam, rawParam } from "../../schemas.ts";
 import { CutOffMonitor, splitAttempt, withAttempt } from "./watch_cut_off.ts";
 import { WatchPulse } from "./watch_pulse.ts";
 

@@ -1,8 +1,8 @@
 import { DndError, type KeyDiagnostics, type ReplicaVersion, writeEtag } from "@dnd/api";
 import { type EntryHeader, partitionOf } from "@dnd/protocol";
 import type { ReplicaReport } from "@dnd/replication";
-import type { Core } from "../core/core.ts";
-import { requireCluster } from "./execute.ts";
+import type { Core } from "../../core/core.ts";
+import { requireCluster } from "../execute.ts";
 
 /**
  * Reports which version of a key each replica has, and which one wins under last-write-wins.

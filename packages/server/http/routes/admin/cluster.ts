@@ -1,19 +1,26 @@
 // `/cluster`: inspecting and changing the membership.
 import { type ClusterInfo, type History, type InitResult, invalidArgument } from "@dnd/api";
 import { z } from "zod";
-import { hostPortSchema } from "../../options_schema.ts";
-import { callerOf } from "../../services/audit.ts";
+import { clusterRole, ROLES } from "../../../access/grants.ts";
+import { hostPortSchema } from "../../../options_schema.ts";
 import {
   describeCluster,
   forgetMember,
   initCluster,
   joinCluster,
   recordLeaveRequest,
-} from "../../services/cluster.ts";
-import { withDeadline } from "../../services/execute.ts";
-import { describeHistory } from "../../services/history.ts";
-import type { ApiContext } from "../api_context.ts";
-import { CHANGES_CLUSTER, defineRoute, jsonResponse, READS_CLUSTER, type Route } from "../route.ts";
+} from "../../../services/admin/cluster.ts";
+import { describeHistory } from "../../../services/admin/history.ts";
+import { callerOf } from "../../../services/audit.ts";
+import { withDeadline } from "../../../services/execute.ts";
+import type { ApiContext } from "../../api_context.ts";
+import {
+  CHANGES_CLUSTER,
+  defineRoute,
+  jsonResponse,
+  READS_CLUSTER,
+  type Route,
+} from "../../route.ts";
 import {
   integerParam,
   issueSchema,
@@ -21,8 +28,7 @@ import {
   nameSchemas,
   okSchema,
   timeoutParam,
-} from "../schemas.ts";
-import { clusterRole, ROLES } from "../../access/grants.ts";
+} from "../../schemas.ts";
 
 /** Far more than any cluster has. */
 const MAX_EXPECTED_NODES = 1_000_000;

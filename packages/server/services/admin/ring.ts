@@ -5,11 +5,11 @@ import type { GossipMember } from "@dnd/gossip";
 import { type Messages, PARTITION_COUNT } from "@dnd/protocol";
 import type { ClusterStatus, MemberStatus } from "@dnd/replication";
 import { z } from "zod";
-import type { Core } from "../core/core.ts";
-import { readMetadata } from "../core/membership/metadata.ts";
-import { replicationFactorSchema } from "../options_schema.ts";
-import { recordChange } from "./audit.ts";
-import { validate } from "./validation.ts";
+import type { Core } from "../../core/core.ts";
+import { readMetadata } from "../../core/membership/metadata.ts";
+import { replicationFactorSchema } from "../../options_schema.ts";
+import { recordChange } from "../audit.ts";
+import { validate } from "../validation.ts";
 
 /** The placement settings that can be changed while the cluster runs. */
 export const ringUpdateSchema = z.strictObject({ replicas: replicationFactorSchema });
