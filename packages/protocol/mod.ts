@@ -49,7 +49,7 @@ export type {
   ListedEntry,
   ListVersionsRequest,
   ListVersionsResponse,
-  Lock,
+  Intent,
   MemberUpdate,
   MessageInput,
   MessageName,

@@ -18,7 +18,7 @@ import { replicasAt } from "./coordinator/policy/choose.ts";
 import { liveEntryOf, liveHeaderOf, read as readKeys } from "./coordinator/read.ts";
 import type { Found } from "./coordinator/replicas.ts";
 import { Gate } from "./gate/gate.ts";
-import { StartupGate } from "./gate/startup_gate.ts";
+import { StartupBarrier } from "./gate/startup_barrier.ts";
 import type { ExecuteOptions } from "./request_coordinator.ts";
 import type { Consistency } from "./coordinator/policy/levels.ts";
 import { soleResult, type WriteAck, type WriteOperation } from "./coordinator/operation.ts";
@@ -152,7 +152,7 @@ interface MapOptions {
 /** Returns a gate whose startup ends by itself. The caller closes it. */
 export function gateOf(node: NodeComponents, consistency?: ConsistencyLevel): Gate {
   const progress = { hasCaughtUp: () => true, isClockSettled: () => true };
-  return new Gate(node, new StartupGate(node.placement, progress), { consistency });
+  return new Gate(node, new StartupBarrier(node.placement, progress), { consistency });
 }
 
 /** For tests of what a node reads from its disk. */
@@ -210,7 +210,7 @@ export class StaticCluster {
     const components = createComponents(placement, events, { ...work, map, transport });
     const node = { id, level, ...components, gate: gateOf(components) };
     node.gate.startup.close();
-    await node.locks.load();
+    await node.intents.load();
 
     const localStatus = async () => ({
       inSyncPartitions: placement.states.inSync.toBytes(),

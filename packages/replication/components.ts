@@ -3,7 +3,7 @@ import type { WorkContext } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { ProposalShrinker } from "./atomic/shrinker.ts";
-import { LockWatchdog } from "./atomic/transaction/lock_watchdog.ts";
+import { IntentWatchdog } from "./atomic/transaction/intent_watchdog.ts";
 import { RecordSettler } from "./atomic/transaction/settler.ts";
 import { ChangeFeed } from "./changes/change_feed.ts";
 import type { NodeContext } from "./context.ts";
@@ -11,7 +11,7 @@ import { replicasAt } from "./coordinator/policy/choose.ts";
 import { read } from "./coordinator/read.ts";
 import { Strict } from "./coordinator/policy/strict.ts";
 import { Gate, type GateOptions } from "./gate/gate.ts";
-import { StartupGate } from "./gate/startup_gate.ts";
+import { StartupBarrier } from "./gate/startup_barrier.ts";
 import type { ReplicationEmitter } from "./events.ts";
 import { ClockSync } from "./heartbeat/clock_sync.ts";
 import { Heartbeats } from "./heartbeat/heartbeats.ts";
@@ -24,7 +24,7 @@ import { ReportTable } from "./peers/report_table.ts";
 import type { Placement } from "./placement/placement.ts";
 import { InboundValues } from "./replica/inbound_values.ts";
 import { LocalReplica } from "./replica/local_replica.ts";
-import { LockTable } from "./replica/lock_table.ts";
+import { IntentTable } from "./replica/intent_table.ts";
 import { Quarantine, type QuarantineOptions } from "./replica/quarantine.ts";
 import { toEntry } from "./replica/replica.ts";
 import { SnapshotSource } from "./replica/snapshot_source.ts";
@@ -56,7 +56,7 @@ export interface RunningComponents extends NodeComponents {
   readonly clockSync: ClockSync;
   readonly maintenance: MaintenanceLoop;
   readonly gate: Gate;
-  readonly lockWatchdog: LockWatchdog;
+  readonly intentWatchdog: IntentWatchdog;
 }
 
 /** Creates the components that serve requests and RPCs. It starts no background work. */
@@ -74,11 +74,11 @@ export function createComponents(
   );
   const publish = changeFeed.publish.bind(changeFeed);
   const forward = (entry: Entry) => rpc.replicateAsync(entry);
-  const replica = { locks: new LockTable(map), map, pacer, tasks, placement, publish, forward };
+  const replica = { intents: new IntentTable(map), map, pacer, tasks, placement, publish, forward };
   const reports = new ReportTable(placement.self.id);
   const pauses = new PauseDetector(options);
   const replicasFor = (signal: AbortSignal): Strict =>
-    new Strict(context, { level: "quorum", signal, awaitsOwnVote: true }).ignoringLocks();
+    new Strict(context, { level: "quorum", signal, awaitsOwnVote: true }).ignoringIntents();
   const doAllPlacePins = (): boolean => heartbeats.doAllPlacePins;
   const shrinker = new ProposalShrinker({ clock: map.clock, replicasFor, doAllPlacePins });
   const settler: RecordSettler = new RecordSettler(map.clock, events, {
@@ -144,7 +144,7 @@ export function startComponents(
   map.preload({ postponeWhile: () => !maintenance.hasCaughtUp });
   heartbeats.on("response", (result) => clockSync.recordHeartbeat(result));
   heartbeats.start();
-  const startupGate = new StartupGate(placement, {
+  const startup = new StartupBarrier(placement, {
     hasCaughtUp: () => maintenance.hasCaughtUp,
     isClockSettled: () => clockSync.isSettled,
   });
@@ -152,7 +152,7 @@ export function startComponents(
     ...context,
     clockSync,
     maintenance,
-    lockWatchdog: new LockWatchdog(context),
-    gate: new Gate(context, startupGate, options),
+    intentWatchdog: new IntentWatchdog(context),
+    gate: new Gate(context, startup, options),
   };
 }

@@ -59,7 +59,7 @@ export class MaintenanceLoop {
   readonly #rebalancer: Rebalancer;
   readonly #progress: TransferProgress;
   readonly #sweeper: RegisterSweeper;
-  readonly #cycleLock = new Semaphore(1);
+  readonly #cycleMutex = new Semaphore(1);
   readonly #shutdown = new AbortController();
   readonly #running: Promise<void>;
   #lastCycleError: Error | undefined;
@@ -79,7 +79,7 @@ export class MaintenanceLoop {
     this.#antiEntropy = new AntiEntropyScheduler(context, hintDelivery, heartbeats);
     this.#rebalancer = new Rebalancer(context, reports, {
       ...options,
-      betweenCycles: (run) => this.#cycleLock.run(run),
+      betweenCycles: (run) => this.#cycleMutex.run(run),
     });
     this.#progress = new TransferProgress(context);
     this.replacement = new ReplacementMonitor(context, heartbeats, replacement);
@@ -198,7 +198,7 @@ export class MaintenanceLoop {
     while (!signal.aborted) {
       let delayMs = CYCLE_INTERVAL_MS;
       try {
-        delayMs = await this.#cycleLock.run(() => this.#runCycle(signal));
+        delayMs = await this.#cycleMutex.run(() => this.#runCycle(signal));
         this.#lastCycleError = undefined;
       } catch (error) {
         if (signal.aborted) {

@@ -3,7 +3,7 @@
 import type { RoutingTableMessage } from "@dnd/protocol";
 import { HOUR_MS, TOMBSTONE_GRACE_MS } from "@dnd/store/replica";
 import type { RunningComponents } from "./components.ts";
-import { notJoinedError } from "./gate/startup_gate.ts";
+import { notJoinedError } from "./gate/startup_barrier.ts";
 import type { MaintenanceOptions } from "./maintenance.ts";
 import type { Peer } from "./peer.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";

@@ -68,9 +68,9 @@ export class NodeStatus {
     return this.#context.hints.size;
   }
 
-  /** For how long this node has had its oldest lock of a transaction. 0 if it has none. */
+  /** For how long this node has had its oldest intent of a transaction. 0 if it has none. */
   get oldestTransactionLockAgeMs(): number {
-    return this.#context.locks.oldestAgeMs;
+    return this.#context.intents.oldestAgeMs;
   }
 
   /**

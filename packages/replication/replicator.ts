@@ -140,7 +140,7 @@ export class Replicator {
     const { gate, clockSync, heartbeats, rpc, maintenance, hintDelivery } = this.#components;
     gate.startup.close();
     this.#components.pauses.stop();
-    this.#components.lockWatchdog.close();
+    this.#components.intentWatchdog.close();
     this.#components.shrinker.close();
     for (const component of [clockSync, heartbeats, this.changeFeed, rpc]) {
       component.close();

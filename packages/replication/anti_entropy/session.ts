@@ -34,7 +34,7 @@ export interface SharedRepairs {
   /** The summed cost of the admitted partitions, which `MAX_PARTITIONS_PER_CYCLE` limits. */
   cost: number;
   /** Lets one session repair at a time. Otherwise each would fetch the same missing entries. */
-  lock: Semaphore;
+  mutex: Semaphore;
   /** Whether some partitions have caught up in this cycle, and others are waiting for the next. */
   isCatchingUp: boolean;
   hints: Pick<HintDelivery, "awaitClusterHints">;

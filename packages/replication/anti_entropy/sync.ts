@@ -133,7 +133,7 @@ export async function syncWithPeer(
     size: estimateSize(context, response),
     outcomeOf: (partition) => outcomes[partition] as PartitionOutcome,
   };
-  await (shared?.lock.run(() => compareAndRepair(session)) ?? compareAndRepair(session));
+  await (shared?.mutex.run(() => compareAndRepair(session)) ?? compareAndRepair(session));
   return { epoch, outcomes, size: session.size };
 }
 

@@ -67,8 +67,8 @@ export class Ballots {
   }
 
   /**
-   * Counts a round that has waited for a lock as a conflict. A series of transactions from another
-   * node would otherwise never let this proposer make a reservation.
+   * Counts a round that has waited for an intent as a conflict. A series of transactions from
+   * another node would otherwise never let this proposer make a reservation.
    */
   recordWait(): void {
     this.#recordConflict(this.#current);

@@ -14,7 +14,7 @@ import { type Operation, valueBytesOf, type WriteOperation } from "../coordinato
 import type { UpdateRequest } from "./change.ts";
 import type { JsonDraft } from "./merge_patch.ts";
 import { errorPrefix } from "./recorded_response.ts";
-import type { Step } from "./transaction/evaluate_steps.ts";
+import type { TransactionStep } from "./transaction/evaluate_steps.ts";
 
 /** A JSON number (RFC 8259, section 6), with optional whitespace around it. */
 const JSON_NUMBER = /^[ \t\r\n]*(-?)((?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)[ \t\r\n]*$/;
@@ -62,7 +62,7 @@ export function toUpdateRequest(operation: WriteOperation, maxValueBytes: number
 export function toStep(
   operation: Operation | ({ op: "check"; key: string } & Preconditions),
   maxValueBytes: number,
-): Step {
+): TransactionStep {
   const { op, key } = operation;
   if (op !== "get" && op !== "check") {
     const returnsValue = op === "increment" || op === "patch" ? "optional" : "no";

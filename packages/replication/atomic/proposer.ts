@@ -14,7 +14,7 @@ import {
 } from "../paxos/proposer.ts";
 import { Receipts } from "../paxos/receipts.ts";
 import type { Shrinker } from "../paxos/shrinking.ts";
-import { lockReplacementFor, type Settler } from "../paxos/transaction.ts";
+import { intentReplacementFor, type Settler } from "../paxos/transaction.ts";
 import { Ballots } from "./ballots.ts";
 import {
   type Decided,
@@ -26,7 +26,7 @@ import {
   type Results,
 } from "./evaluate.ts";
 import { KeyState } from "./key_state.ts";
-import { LockWaits, type OnLockWait } from "./lock_waits.ts";
+import { IntentWaits, type OnIntentWait } from "./intent_waits.ts";
 
 /** A key is contended if two nodes propose changes of it within this time. */
 const CONTENTION_WINDOW_MS = 250;
@@ -49,7 +49,7 @@ export interface ProposerOptions {
   signal: AbortSignal;
   /** Is called after each round that a competitor has outbid. */
   onRetry?: () => void;
-  onLockWait?: OnLockWait;
+  onIntentWait?: OnIntentWait;
   /** A ballot of the caller's own on the key, which may be a reservation. It is not waited for. */
   after?: string;
 }
@@ -65,7 +65,7 @@ export class Proposer {
   readonly #commands: readonly PendingUpdate[];
   readonly #signal: AbortSignal;
   readonly #ballots: Ballots;
-  readonly #lockWaits: LockWaits;
+  readonly #intentWaits: IntentWaits;
   readonly #ownAttempts = new Map<string, Results>();
   /** The results of each Accept that has been sent, and that no decision has superseded. */
   #proposed: Results[] = [];
@@ -75,7 +75,7 @@ export class Proposer {
     replicas: StrictReplicas,
     key: string,
     commands: readonly PendingUpdate[],
-    { signal, onRetry, onLockWait, after }: ProposerOptions,
+    { signal, onRetry, onIntentWait, after }: ProposerOptions,
   ) {
     this.#node = node;
     this.#replicas = replicas;
@@ -86,7 +86,7 @@ export class Proposer {
     if (after !== undefined) {
       this.#ballots.exceed(after);
     }
-    this.#lockWaits = new LockWaits(node.settler, signal, onLockWait);
+    this.#intentWaits = new IntentWaits(node.settler, signal, onIntentWait);
   }
 
   /** Whether a command may take effect although its caller gets an error now. */
@@ -136,7 +136,7 @@ export class Proposer {
       if (current.kind === "committed" && current.partialWrite !== undefined) {
         await replicas.writeBack(current.partialWrite);
       }
-      const isOutbid = current.hasLock && !(await this.#replaceLock(ballot, current));
+      const isOutbid = current.hasIntent && !(await this.#replaceIntent(ballot, current));
       return isOutbid ? "restart" : { ...outcome, acked: 0 };
     }
 
@@ -153,17 +153,17 @@ export class Proposer {
     }
 
     // 4. Commit. This supersedes all other attempts, even those with a command that is now refused.
-    // It waits for no lock: a transaction that can still be decided has finished this proposal.
+    // It waits for no intent: a transaction that can still be decided has finished this proposal.
     this.#proposed = [results];
-    const { acked } = await (replicas.ignoringLocks().store([entry])[0] as Promise<Acks>);
+    const { acked } = await (replicas.ignoringIntents().store([entry])[0] as Promise<Acks>);
     this.#node.shrinker.shrinkUpdate(key, ballot, proposal);
     return { ...outcome, acked };
   }
 
-  /** Returns the state that the votes show, once any transaction that has locked it has ended. */
+  /** Returns the state that the votes show, once any transaction with an intent on it has ended. */
   async #findBase(ballot: string, votes: readonly Vote[]): Promise<CurrentState | "prepare-again"> {
     const found = findCurrentState(votes, this.#node.times());
-    const current = await this.#lockWaits.resolve(this.#key, ballot, found);
+    const current = await this.#intentWaits.findBase(this.#key, ballot, found);
     if (current === "prepare-again") {
       this.#ballots.recordWait();
     }
@@ -191,9 +191,11 @@ export class Proposer {
     }
   }
 
-  /** Ends a round that has changed nothing on a locked key. Returns false if it is outbid. */
-  async #replaceLock(ballot: string, current: CurrentState): Promise<boolean> {
-    const accept = lockReplacementFor({ key: this.#key, ballot, current });
+  /**
+   * Ends a round that has changed nothing on a key with an intent. Returns false if it is outbid.
+   */
+  async #replaceIntent(ballot: string, current: CurrentState): Promise<boolean> {
+    const accept = intentReplacementFor({ key: this.#key, ballot, current });
     return !(await this.#ballots.backOffIfOutbid(await this.#replicas.poll(accept)));
   }
 

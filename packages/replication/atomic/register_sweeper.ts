@@ -2,7 +2,7 @@
 //
 // An old proposal that the entry does not cover was left by a proposer that failed before its
 // commit. It may have been decided, so it is never dropped. A round without commands finishes it,
-// and a later sweep removes the registers of that round. The same round replaces a lock, and the
+// and a later sweep removes the registers of that round. The same round replaces an intent, and the
 // record of a transaction is settled instead.
 import { Semaphore, Throttle, withTimeout } from "@dnd/async";
 import { type Entry, isRecordKey, ownerOf } from "@dnd/protocol";

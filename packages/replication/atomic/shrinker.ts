@@ -29,7 +29,7 @@ const RECORD_OVERHEAD_BYTES = 300;
 
 interface ShrinkerNode {
   clock: Clock;
-  /** Returns replicas that ignore locks, and that a signal stops. */
+  /** Returns replicas that ignore intents, and that a signal stops. */
   replicasFor: (signal: AbortSignal) => StrictReplicas;
   /** False if some member could run a backup without placing a pin. */
   doAllPlacePins: () => boolean;

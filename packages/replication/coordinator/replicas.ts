@@ -73,7 +73,7 @@ export interface StrictReplicas extends Replicas {
    */
   writeBack(entry: Entry): Promise<unknown>;
   /** Returns replicas whose lookups and writes do not wait for the transactions that they meet. */
-  ignoringLocks(): StrictReplicas;
+  ignoringIntents(): StrictReplicas;
   /** Whether the votes on a key leave a quorum of disks that may have space for a value. */
   hasSpace(key: string, votes: readonly Vote[]): boolean;
   /**

@@ -41,7 +41,7 @@ const MIN_BYTES = REQUEST_BYTES / 8;
 /** A round keeps more copies of a value than a write does, in its votes and proposals. */
 const ROUND_BYTES_PER_VALUE_BYTE = 2;
 
-/** What a round holds for each of its keys besides the value: votes, a lock and an unlock. */
+/** What a round holds for each of its keys besides the value: votes, an intent and a resolution. */
 const ROUND_BYTES_PER_KEY = 4 * 1024;
 
 /** The many updates of a hot key count for at most this, which leaves room for other rounds. */

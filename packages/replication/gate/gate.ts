@@ -3,7 +3,7 @@
 //     stage                    waits for                          refuses if
 //     admission.ts             a time slice of the event loop     its queue is overloaded
 //     concurrency_limits.ts    a share of memory                  the same, or after 5 s
-//     startup_gate.ts          a new node to find its cluster     the node is closing
+//     startup_barrier.ts          a new node to find its cluster     the node is closing
 //     the quarantine                                              the store is outdated
 //     update_queue.ts          the previous round of its key      that queue is full
 //     overdue_writes.ts                                           it would undo a newer write
@@ -21,7 +21,7 @@ import { isBlocked, wasCutOff } from "./blocked.ts";
 import type { ClientRequest } from "./client_request.ts";
 import { ConcurrencyLimits, type OperationClass } from "./concurrency_limits.ts";
 import { OverdueWrites } from "./overdue_writes.ts";
-import type { StartupGate } from "./startup_gate.ts";
+import type { StartupBarrier } from "./startup_barrier.ts";
 import { type Issuer, Ticket } from "./ticket.ts";
 import { UpdateQueue } from "./update_queue.ts";
 
@@ -53,7 +53,7 @@ export interface GateOptions {
 export class Gate {
   readonly defaultLevel: ConsistencyLevel;
   readonly admission: Admission;
-  readonly startup: StartupGate;
+  readonly startup: StartupBarrier;
   readonly #context: NodeContext;
   readonly #limits = new ConcurrencyLimits();
   readonly #issuer: Issuer;
@@ -65,7 +65,7 @@ export class Gate {
   #inFlightCount = 0;
   #readsSinceYield = 0;
 
-  constructor(context: NodeContext, startup: StartupGate, options: GateOptions = {}) {
+  constructor(context: NodeContext, startup: StartupBarrier, options: GateOptions = {}) {
     const { map, events, pauses } = context;
     this.defaultLevel = options.consistency ?? "prefer-quorum";
     this.admission = new Admission(this.#limits, this.defaultLevel);

@@ -15,7 +15,7 @@ import {
 } from "../_test_utils.ts";
 import { ClientRequest, type ClientRequestOptions, type NetworkClient } from "./client_request.ts";
 import type { WriteOperation } from "../coordinator/operation.ts";
-import type { StartupGate } from "./startup_gate.ts";
+import type { StartupBarrier } from "./startup_barrier.ts";
 import { RequestCoordinator } from "../request_coordinator.ts";
 
 type Level = "prefer-quorum" | "quorum";
@@ -52,7 +52,7 @@ for (const role of ["first", "outsider"] as const) {
     let node: TestNode;
     let other: TestNode;
     let pausable: PausableNode;
-    let gates: StartupGate[];
+    let gates: StartupBarrier[];
     let coordinators: Map<TestNode, RequestCoordinator>;
     let refusalCount: number;
     let storedTexts: Set<string | undefined>;

@@ -22,11 +22,7 @@ import { Proposer, type ProposerNode } from "../atomic/proposer.ts";
 import { proposerNodeOf } from "../atomic/proposer_node.ts";
 import { tryReadOnly } from "../atomic/read_only_update.ts";
 import { needsReceipt } from "../atomic/recorded_response.ts";
-import {
-  countThatFit,
-  KeyError,
-  TransactionCoordinator,
-} from "../atomic/transaction/coordinator.ts";
+import { countThatFit, KeyError, TwoPhaseCommit } from "../atomic/transaction/two_phase_commit.ts";
 import { mapInChunks } from "../atomic/transaction/in_chunks.ts";
 import type { CommittedResult } from "../atomic/update.ts";
 import type { NodeContext } from "../context.ts";
@@ -43,7 +39,7 @@ interface QueuedCommand extends PendingUpdate, QueuedItem {
   /** Is asked whenever the update leaves a queue. */
   readonly clientRequest: ClientRequest;
   /** The proposer of its batch, once that has begun. */
-  proposer?: Proposer | TransactionCoordinator;
+  proposer?: Proposer | TwoPhaseCommit;
   /** Fails the update while its batch carries on. */
   abandon(reason: unknown): void;
 }
@@ -119,7 +115,7 @@ export class UpdateQueue {
     const handleAbort = () => {
       const aborted = commands.filter(({ signal }) => signal.aborted);
       if (aborted.length === commands.length) {
-        // A wait for a lock fails with this reason, which the callers get.
+        // A wait for an intent fails with this reason, which the callers get.
         batch.abort(new DndError("timeout", "Timed out waiting for the transaction on a key"));
       } else {
         aborted.forEach((command) => command.abandon(command.signal.reason));
@@ -141,7 +137,9 @@ export class UpdateQueue {
       : this.#runRound(commands, keys, signal);
   }
 
-  /** Defers the commands that a round would defer only after loading and locking their keys. */
+  /**
+   * Defers the commands that a round would defer only after loading their keys and placing intents.
+   */
   async #runThoseThatFit(
     commands: QueuedCommand[],
     keys: readonly string[],
@@ -220,9 +218,9 @@ export class UpdateQueue {
   }
 
   async #decide(commands: readonly QueuedCommand[], signal: AbortSignal): Promise<Decided> {
-    const onLockWait = (locked: string, ended: Promise<unknown>) =>
-      commands.forEach(({ clientRequest }) => clientRequest.trace?.recordLockWait?.(locked, ended));
-    const trace = { recordLockWait: onLockWait };
+    const onIntentWait = (key: string, ended: Promise<unknown>) =>
+      commands.forEach(({ clientRequest }) => clientRequest.trace?.recordLockWait?.(key, ended));
+    const trace = { recordLockWait: onIntentWait };
     const replicas = new Strict(this.#context, { level: "quorum", signal, trace });
     const key = commands[0]?.keys[0] as string;
     const hasOneKey = commands.every(({ keys }) => keys.length === 1 && keys[0] === key);
@@ -245,10 +243,10 @@ export class UpdateQueue {
         }
       }
     };
-    const options = { signal, onRetry, onLockWait };
+    const options = { signal, onRetry, onIntentWait };
     const proposer = hasOneKey
       ? new Proposer(this.#node, replicas, key, commands, options)
-      : new TransactionCoordinator(this.#node, replicas, commands, options);
+      : new TwoPhaseCommit(this.#node, replicas, commands, options);
     commands.forEach((command) => (command.proposer = proposer));
     return proposer.decide();
   }

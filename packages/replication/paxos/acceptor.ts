@@ -19,8 +19,8 @@ interface AcceptorState {
   /** The proposal register. */
   accepted: Entry | undefined;
   entry: Entry | undefined;
-  /** The ballot of the key's lock, if it has one once the entry has been read. */
-  lockBallot?: string | undefined;
+  /** The ballot of the key's intent, if it has one once the entry has been read. */
+  intentBallot?: string | undefined;
   isDiskFull: boolean;
 }
 
@@ -44,11 +44,11 @@ export function prepare(
 /** Phase 1b: answers a Prepare with the highest proposal that the acceptor has accepted. */
 export function promise(
   { ballot, proposal }: PaxosMessage,
-  { accepted, entry, lockBallot, isDiskFull }: AcceptorState,
+  { accepted, entry, intentBallot, isDiskFull }: AcceptorState,
 ): Vote {
   assertInvariant(proposal === undefined, "only a Prepare is answered with a promise");
   return {
-    highestBallot: later(later(ballot, accepted?.version), lockBallot),
+    highestBallot: later(later(ballot, accepted?.version), intentBallot),
     acceptedBallot: accepted?.version ?? "",
     accepted: accepted && proposalIn(accepted),
     entry,
@@ -94,11 +94,11 @@ export function checkMessage({ key, proposal }: PaxosMessage): void {
     return;
   }
 
-  const { entry, lock, decision } = proposal;
-  if (entry === undefined ? isRecordKey(key) : entry.key !== key || lock !== undefined) {
+  const { entry, lock: intent, decision } = proposal;
+  if (entry === undefined ? isRecordKey(key) : entry.key !== key || intent !== undefined) {
     throw new DndError("invalid-request", "A proposal lacks an entry of its key");
   }
-  if (lock !== undefined && !isRecordKey(lock.record)) {
+  if (intent !== undefined && !isRecordKey(intent.record)) {
     throw new DndError("invalid-request", "A lock names no record");
   }
   if (entry !== undefined) {

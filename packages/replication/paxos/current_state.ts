@@ -1,7 +1,7 @@
 // Which state of a key a proposer must build on, given the votes for its Prepare. In basic Paxos
 // that is the proposal with the highest ballot. Here it competes with the newest entry, because
 // unconditional writes bypass consensus, and registers and tombstones are eventually removed.
-import type { Attempt, Entry, Lock, Vote } from "@dnd/protocol";
+import type { Attempt, Entry, Intent, Vote } from "@dnd/protocol";
 import {
   applyExpiry,
   assertInvariant,
@@ -33,12 +33,12 @@ export interface CurrentState {
   receipts: Uint8Array | undefined;
   /** The newest entry, if some of the voters lack it. */
   partialWrite: Entry | undefined;
-  /** The lock of a transaction, if that is the highest proposal. */
-  lock: Lock | undefined;
-  /** Whether any vote has a lock, even one that a higher proposal has replaced elsewhere. */
-  hasLock: boolean;
-  /** The ballot of the highest proposal, if that is an unlock whose version no vote has. */
-  missedUnlock: string | undefined;
+  /** The intent of a transaction, if that is the highest proposal. */
+  intent: Intent | undefined;
+  /** Whether any vote has an intent, even one that a higher proposal has replaced elsewhere. */
+  hasIntent: boolean;
+  /** The ballot of the highest proposal, if that is a resolution whose version no vote has. */
+  missedResolution: string | undefined;
 }
 
 /** In milliseconds since the Unix epoch. */
@@ -72,9 +72,9 @@ export function findCurrentState(
     attempts,
     receipts,
     partialWrite,
-    lock: accepted?.lock,
-    hasLock: votes.some((vote) => vote.accepted?.lock !== undefined),
-    missedUnlock: isBehind ? acceptedBallot : undefined,
+    intent: accepted?.lock,
+    hasIntent: votes.some((vote) => vote.accepted?.lock !== undefined),
+    missedResolution: isBehind ? acceptedBallot : undefined,
   };
 
   // Treat a tombstone that is due for purging as already purged. A replica that was down may still

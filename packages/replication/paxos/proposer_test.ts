@@ -16,9 +16,9 @@ const STATE: CurrentState = {
   attempts: [],
   receipts: undefined,
   partialWrite: undefined,
-  lock: undefined,
-  hasLock: false,
-  missedUnlock: undefined,
+  intent: undefined,
+  hasIntent: false,
+  missedResolution: undefined,
 };
 
 const own = (ballot: string) => ({ memberId: "self", ballot });

@@ -16,10 +16,10 @@
 //
 // An idle key has no registers. Acceptors refuse ballots that are older than a *lifetime*, so a
 // promise that is twice as old protects nothing. A proposal of that age may still be the only
-// record of a decision, and is removed only once the replica's entry covers it. A lock is never
+// record of a decision, and is removed only once the replica's entry covers it. An intent is never
 // removed, but only replaced (transaction.ts).
 import { decode, encodeUnchecked, type Entry, internalKey, isInternalKey } from "@dnd/protocol";
-import type { EntryHeader, KeyVersion, Lock, PaxosMessage, Proposal } from "@dnd/protocol";
+import type { EntryHeader, KeyVersion, Intent, PaxosMessage, Proposal } from "@dnd/protocol";
 import { ballotOf, baseTime } from "@dnd/store/replica";
 
 /**
@@ -31,10 +31,10 @@ export const BALLOT_LIFETIME_MS = 300_000;
 const EMPTY = new Uint8Array();
 
 /**
- * The content type of a register with a lock, which is thus found without decoding all others. It
- * has the form of a media type, or the header that a peer returns would not show it.
+ * The content type of a register with an intent, which is thus found without decoding all others.
+ * It has the form of a media type, or the header that a peer returns would not show it.
  */
-const LOCK_TYPE = "dnd/lock";
+const INTENT_TYPE = "dnd/lock";
 
 const PROPOSAL_PREFIX = proposalKey("");
 
@@ -59,7 +59,7 @@ export function registerKey({ key, proposal }: PaxosMessage): string {
 export function toRegister(message: PaxosMessage): Entry {
   const { ballot, proposal } = message;
   const value = proposal === undefined ? EMPTY : encodeUnchecked("Proposal", proposal);
-  const contentType = proposal?.lock === undefined ? undefined : LOCK_TYPE;
+  const contentType = proposal?.lock === undefined ? undefined : INTENT_TYPE;
   return { key: registerKey(message), version: ballot, value, contentType };
 }
 
@@ -67,12 +67,12 @@ export function proposalIn({ value = EMPTY }: Entry): Proposal {
   return decode("Proposal", value);
 }
 
-export function isLock({ contentType }: Entry | EntryHeader): boolean {
-  return contentType === LOCK_TYPE;
+export function isIntent({ contentType }: Entry | EntryHeader): boolean {
+  return contentType === INTENT_TYPE;
 }
 
-export function lockIn(register: Entry): Lock | undefined {
-  return isLock(register) ? proposalIn(register).lock : undefined;
+export function intentIn(register: Entry): Intent | undefined {
+  return isIntent(register) ? proposalIn(register).lock : undefined;
 }
 
 /**

@@ -1,10 +1,10 @@
 // A proposal is a second copy of the values that it proposes, and its register lasts for a quarter
 // of an hour (registers.ts). If it kept them, a disk would need room for all the writes of that
 // time. So once its entries are on majorities, a proposal *shrinks*: it is replaced by one without
-// them, whose ballot is its own twice. Like an unlock (transaction.ts), that sorts directly after
-// the original, so it supersedes no later proposal, and needs no votes.
+// them, whose ballot is its own twice. Like a resolution (transaction.ts), that sorts directly
+// after the original, so it supersedes no later proposal, and needs no votes.
 //
-// - The proposal of an update becomes an unlock, with the same attempts and receipts.
+// - The proposal of an update becomes a resolution, with the same attempts and receipts.
 // - The proposal of a record keeps a decision with only the receipts. An abort has none.
 //
 // Only a proposal that was chosen shrinks, so a round learns the same outcome from either form. If

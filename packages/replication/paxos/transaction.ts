@@ -3,41 +3,45 @@
 // key, the *record*. It needs no leader, and its keys may have different replicas. An attempt has
 // six steps:
 //
-//  1. Prepare every key. A lock will replace the key's proposal, so an unfinished one is finished
-//     first, and the newest entry, the *base*, is written back to a majority.
-//  2. Lock every key: an Accept of a proposal that has no entry, and names the record and the base.
-//     Each vote shows the key's entry as of after the lock. A newer one is written back too.
+//  1. Prepare every key. An intent will replace the key's proposal, so an unfinished one is
+//     finished first, and the newest entry, the *base*, is written back to a majority.
+//  2. Place an *intent* on every key: an Accept of a proposal that has no entry, and names the
+//     record and the base. Each vote shows the key's entry as of after the intent. A newer one is
+//     written back too.
 //  3. Evaluate the operations on those entries. As in an update, a new version derives from the one
 //     that was read.
 //  4. Decide: an Accept on the record, with all new entries and receipts. Only this attempt knows a
 //     ballot as low as the record's own, so that needs no Prepare. A refusal is decided too.
 //  5. Commit the entries, and respond.
-//  6. Unlock every key, and commit the record's tombstone, which says that step 5 is done. The
-//     record then no longer needs its entries (shrinking.ts).
+//  6. Replace every intent by its *resolution*, and commit the record's tombstone, which says that
+//     step 5 is done. The record then no longer needs its entries (shrinking.ts).
 //
-// Anybody who meets a lock can *settle* its transaction, by a round on the record with a higher
+// The word "intent" is CockroachDB's. The wire format and the metrics call an intent a lock, and
+// its resolution an unlock.
+//
+// Anybody who meets an intent can *settle* its transaction, by a round on the record with a higher
 // ballot. That round finds the decision, or else prevents one. A dead coordinator therefore blocks
-// a key only for the time that its locks ask others to wait. If that is long, as for large values,
-// the settler also probes the coordinator, and waits only while that is alive.
+// a key only for the time that its intents ask others to wait. If that is long, as for large
+// values, the settler also probes the coordinator, and waits only while that is alive.
 //
 // Why this is strictly serializable, together with all other operations:
 //
-// - Against updates and other transactions. A lock is a proposal, so every later Prepare of the key
-//   finds it. That proposer settles the transaction and prepares again, and so builds on its
-//   result. Even a round that changes nothing replaces the lock. So from step 2 to step 4, no key
+// - Against updates and other transactions. An intent is a proposal, so every later Prepare of the
+//   key finds it. That proposer settles the transaction and prepares again, and so builds on its
+//   result. Even a round that changes nothing replaces the intent. So from step 2 to step 4, no key
 //   of a transaction that is decided has been updated.
 // - Against GET. Step 5 changes the keys one by one, so a reader could see one new value and then
-//   one old value. A replica therefore reports a key as *pending* while it has a lock and an entry
-//   that is newer than the base. The reader then waits until step 5 is done for all keys. A read of
-//   the old value need not wait: it comes before the transaction.
+//   one old value. A replica therefore reports a key as *pending* while it has an intent and an
+//   entry that is newer than the base. The reader then waits until step 5 is done for all keys. A
+//   read of the old value need not wait: it comes before the transaction.
 // - Against PUT and DELETE, which ignore ballots. A replica reads the entry after it has stored a
-//   lock, and looks for a lock after it has stored an entry, so one of the two sees the other.
+//   intent, and looks for an intent after it has stored an entry, so one of the two sees the other.
 //   Either the transaction builds on the write, or the write is pending. It then sorts after the
 //   transaction's entry, and is not acknowledged before the transaction has ended.
 //
 // Why it is applied at most once: the record has one outcome, and a coordinator starts a new
-// attempt only once it knows that the last one has none. Locks and unlocks carry the key's receipts
-// on, and whoever replaces a lock adds those of the decision.
+// attempt only once it knows that the last one has none. Intents and resolutions carry the key's
+// receipts on, and whoever replaces an intent adds those of the decision.
 import { DndError } from "@dnd/api";
 import {
   ballotOfRecord,
@@ -46,7 +50,7 @@ import {
   decode,
   type Entry,
   encodeUnchecked,
-  type Lock,
+  type Intent,
   type PaxosMessage,
   type Vote,
 } from "@dnd/protocol";
@@ -61,7 +65,7 @@ import {
 import type { CurrentState } from "./current_state.ts";
 import { Receipts } from "./receipts.ts";
 
-/** The least time for which a lock asks others to wait, and how it grows with step 1. */
+/** The least time for which an intent asks others to wait, and how it grows with step 1. */
 const MIN_PATIENCE_MS = 100;
 const PATIENCE_PER_PREPARE = 6;
 
@@ -78,7 +82,7 @@ const MAX_SILENCE_MS = 400;
 /** Step 3 keeps a coordinator from answering. With thousands of keys, that can take longer. */
 const SILENCE_PER_KEY_MS = 0.4;
 
-/** Bounds the wait for a faulty lock. */
+/** Bounds the wait for a faulty intent. */
 const MAX_PATIENCE_MS = 60_000;
 
 /** The store's limit for a register, less some room for the rest of the proposal. */
@@ -90,14 +94,14 @@ export const MAX_DECISION_KEYS = 40_000;
 /** Far more than the keys and receipts of one round have. */
 const MAX_DECISION_FIELDS = 500_000;
 
-/** Ends transactions on behalf of those who have met their locks. */
+/** Ends transactions on behalf of those who have met their intents. */
 export interface Settler {
   /**
-   * Resolves once step 5 of a lock's transaction is done, or will never begin.
+   * Resolves once step 5 of an intent's transaction is done, or will never begin.
    *
    * @throws {DndError} if the record or a key has no quorum; the reason of the signal
    */
-  awaitEnd(lock: Lock, signal: AbortSignal): Promise<void>;
+  awaitEnd(intent: Intent, signal: AbortSignal): Promise<void>;
   /** Like `awaitEnd`, but does not wait for the coordinator, and returns the decision, if any. */
   settle(record: string, signal: AbortSignal): Promise<Decision | undefined>;
   /** Like `settle`, but returns only the receipts, which it remembers for the other keys. */
@@ -105,7 +109,7 @@ export interface Settler {
   /** Runs steps 2 to 5 of an attempt. Others may wait for its record meanwhile. */
   run<T>(record: string, steps: () => Promise<T>): Promise<T>;
   /** Step 6, in the background. */
-  release(record: string, unlocks: readonly PaxosMessage[]): void;
+  release(record: string, resolutions: readonly PaxosMessage[]): void;
   /** Whether this node is at one of the steps 2 to 6 of an attempt. */
   isRunning(record: string): boolean;
 }
@@ -132,7 +136,7 @@ interface Attempt {
  * How long a coordinator asks for, from the time of its ballot. That grows, so that a large or
  * distant transaction can finish. A long wait holds only while the coordinator answers probes.
  */
-export function patienceFor(attempt: Attempt): Omit<Lock, "record" | "base"> {
+export function patienceFor(attempt: Attempt): Omit<Intent, "record" | "base"> {
   const { coordinatorId, keyCount, prepareMs, inputBytes, abortCount } = attempt;
   const grow = (ms: number) => Math.min(Math.ceil(ms * 2 ** abortCount), MAX_PATIENCE_MS);
   const workMs = PATIENCE_PER_PREPARE * prepareMs + inputBytes / PATIENCE_BYTES_PER_MS;
@@ -143,23 +147,23 @@ export function patienceFor(attempt: Attempt): Omit<Lock, "record" | "base"> {
 }
 
 /** How much longer a settler waits for the coordinator. Safety does not depend on it. */
-export function remainingPatience({ record, patienceMs }: Lock, now: number): number {
+export function remainingPatience({ record, patienceMs }: Intent, now: number): number {
   const ageMs = Math.max(0, now - versionTime(ballotOfRecord(record)));
   return Math.min(patienceMs, MAX_PATIENCE_MS) - ageMs;
 }
 
-/** Step 2: returns the Accept that locks a key. */
-export function lockFor(
+/** Step 2: returns the Accept that places an intent on a key. */
+export function intentFor(
   { key, ballot, current }: PreparedKey,
-  terms: Omit<Lock, "base">,
+  terms: Omit<Intent, "base">,
 ): PaxosMessage {
   const { entry, attempts, receipts } = current;
-  const lock = { ...terms, base: entry?.version ?? "" };
-  return { key, ballot, proposal: { lock, attempts, receipts } };
+  const intent = { ...terms, base: entry?.version ?? "" };
+  return { key, ballot, proposal: { lock: intent, attempts, receipts } };
 }
 
-/** Whether a replica that has a lock and this version of its key must report it as pending. */
-export function isPending({ base }: Lock, version: string | undefined): boolean {
+/** Whether a replica that has an intent and this version of its key must report it as pending. */
+export function isPending({ base }: Intent, version: string | undefined): boolean {
   return compareVersions(version ?? "", base) > 0;
 }
 
@@ -192,12 +196,12 @@ export function findOutcome(
 }
 
 /**
- * Step 6: returns the message that replaces a lock. Its ballot sorts directly after the lock's, so
- * it supersedes no later proposal, and needs no votes.
+ * Step 6: returns the message that replaces an intent. Its ballot sorts directly after the
+ * intent's, so it supersedes no later proposal, and needs no votes.
  *
  * @param decision absent if the transaction is aborted
  */
-export function unlockFor(
+export function resolutionFor(
   { key, ballot, current }: PreparedKey,
   decision: KeyDecision | undefined,
   maxReceipts?: number,
@@ -209,17 +213,17 @@ export function unlockFor(
 }
 
 /**
- * Returns the Accept with which a round that changes nothing replaces a lock. Like an unlock, it
- * has no entry, so that a full disk can store it. The key's entry must be on a majority.
+ * Returns the Accept with which a round that changes nothing replaces an intent. Like a resolution,
+ * it has no entry, so that a full disk can store it. The key's entry must be on a majority.
  */
-export function lockReplacementFor(prepared: PreparedKey): PaxosMessage {
-  return { ...unlockFor(prepared, undefined), ballot: prepared.ballot };
+export function intentReplacementFor(prepared: PreparedKey): PaxosMessage {
+  return { ...resolutionFor(prepared, undefined), ballot: prepared.ballot };
 }
 
 /** What a decision says about one of its keys. */
 export type KeyDecision = Decision["keys"][number];
 
-/** Adds the receipts of a decision to those that its lock has carried. */
+/** Adds the receipts of a decision to those that its intent has carried. */
 export function withReceipts(
   carried: Uint8Array | undefined,
   decision: KeyDecision | undefined,

@@ -9,7 +9,7 @@ import {
   findOutcome,
   outcomeFor,
   tombstoneFor,
-  unlockFor,
+  resolutionFor,
 } from "./transaction.ts";
 
 const NOW = Date.UTC(2030, 0);
@@ -53,14 +53,14 @@ describe("findOutcome", () => {
   }
 });
 
-describe("unlockFor", () => {
-  it("sorts between its lock and the next ballot", () => {
+describe("resolutionFor", () => {
+  it("sorts between its intent and the next ballot", () => {
     const current = findCurrentState([{ acceptedBallot: "" }], {
       confirmedTime: NOW,
       expiryHorizon: 0,
     });
 
-    const { ballot } = unlockFor({ key: "k", ballot: OWN, current }, undefined);
+    const { ballot } = resolutionFor({ key: "k", ballot: OWN, current }, undefined);
 
     expect([LATER, ballot, OWN].sort()).to.deep.equal([OWN, ballot, LATER]);
   });

@@ -13,7 +13,7 @@ import {
 import {
   type Entry,
   type EntryHeader,
-  type Lock,
+  type Intent,
   partitionOf,
   type RpcRequest,
   type RpcResponse,
@@ -142,7 +142,7 @@ export class ReadQueue {
     });
     const remaining = remainingKeysOf(response, keys.type.size);
     const unreadable = new Set(response.unreadableKeys);
-    const locks = locksByKey(response);
+    const intents = intentsByKey(response);
     const covered = PartitionSet.fromBytes(response.status?.inSyncPartitions);
 
     // A key that was requested at several levels of detail has several records. Keep the most
@@ -163,7 +163,7 @@ export class ReadQueue {
         return DEFERRED;
       }
       const isInSync = covered.has(partitionOf(key));
-      const pending = locks?.get(key);
+      const pending = intents?.get(key);
       return { record: records.get(key), isInSync, memberId: this.#memberId, pending };
     });
   }
@@ -190,10 +190,10 @@ function remainingKeysOf({ remainingKeys }: RpcResponse<"Read">, keyCount: numbe
   return new Set(remainingKeys);
 }
 
-/** Returns the locks of the keys that a response reports as pending, if there are any. */
-export function locksByKey({
+/** Returns the intents of the keys that a response reports as pending, if there are any. */
+export function intentsByKey({
   pending,
-}: RpcResponse<"Read" | "Replicate">): Map<string, Lock | undefined> | undefined {
+}: RpcResponse<"Read" | "Replicate">): Map<string, Intent | undefined> | undefined {
   return pending.length === 0 ? undefined : new Map(pending.map(({ key, lock }) => [key, lock]));
 }
 

@@ -39,7 +39,7 @@ import type {
 import { drainingError } from "../replica/write.ts";
 import { batchPriority } from "../rpc/transport.ts";
 import { SMALL_VALUE_BYTES } from "../rpc/size_classes.ts";
-import { locksByKey, ReadQueue, type ReplicaReadOptions } from "./read_queue.ts";
+import { intentsByKey, ReadQueue, type ReplicaReadOptions } from "./read_queue.ts";
 import { ENTRY_OVERHEAD_BYTES, entryBytes, type Write, WriteQueue } from "./write_queue.ts";
 
 interface Origin {
@@ -284,7 +284,7 @@ export class RemoteReplica {
     const draining = new Set(response.drainingPartitions);
     const refused = new Set(response.refusedEntries);
     const unreadable = new Set(response.unreadableEntries);
-    const pending = locksByKey(response);
+    const pending = intentsByKey(response);
 
     return entries.map(({ key }, position) => {
       const partition = partitionOf(key);

@@ -23,7 +23,7 @@ import { PartitionStates, type Transition } from "./partition_state.ts";
 import { RoutingTable } from "./routing_table.ts";
 
 /** How often `locksUntil` is saved while transactions run. It is up to this far ahead. */
-const LOCKS_SAVE_INTERVAL_MS = 60_000;
+const INTENTS_SAVE_INTERVAL_MS = 60_000;
 
 const PARTITIONS_PER_SLICE = 128;
 
@@ -124,15 +124,15 @@ export class Placement {
     return this.#savedHorizon;
   }
 
-  /** This node has stored no lock of a transaction after this time. 0 if it never has. */
+  /** This node has stored no intent of a transaction after this time. 0 if it never has. */
   get locksUntil(): number {
     return this.#locksUntil ?? 0;
   }
 
-  /** Notes that a lock is stored now. Backups must know that even after its record is swept. */
-  recordLock(now: number): void {
+  /** Notes that an intent is stored now. Backups must know that even after its record is swept. */
+  recordIntent(now: number): void {
     if (now >= this.locksUntil) {
-      this.#locksUntil = Math.ceil(now) + LOCKS_SAVE_INTERVAL_MS;
+      this.#locksUntil = Math.ceil(now) + INTENTS_SAVE_INTERVAL_MS;
       // Ignoring a failure is safe, because the maintenance loop retries the save.
       this.save().catch(() => undefined);
     }

@@ -3,7 +3,7 @@
 import {
   type Entry,
   isInternalKey,
-  type Lock,
+  type Intent,
   ownerOf,
   type PaxosMessage,
   type Vote,
@@ -70,7 +70,7 @@ export async function voteOnAll(
   // does not reject a valid ballot.
   const now = clock.earliest();
   const promised: PaxosMessage[] = [];
-  const locked: PaxosMessage[] = [];
+  const intents: PaxosMessage[] = [];
   admitted.forEach((message, position) => {
     const rule = message.proposal === undefined ? prepare : accept;
     const answer = rule(message.ballot, promises[position]?.version, now);
@@ -80,12 +80,12 @@ export async function voteOnAll(
       votes.set(message, answer);
     }
     if (message.proposal?.lock !== undefined) {
-      locked.push(message);
+      intents.push(message);
     }
   });
-  if (locked.length > 0) {
-    placement.recordLock(clock.latest());
-    await addNewerEntries(context, locked, votes, onUnreadable);
+  if (intents.length > 0) {
+    placement.recordIntent(clock.latest());
+    await addNewerEntries(context, intents, votes, onUnreadable);
   }
 
   const answers =
@@ -108,23 +108,24 @@ function needsSpace({ proposal }: PaxosMessage): boolean {
 }
 
 /**
- * Adds its key's entry to each vote on a lock, if that is newer than the base, or else defers it.
+ * Adds its key's entry to each vote on an intent, if that is newer than the base, or else defers
+ * it.
  */
 async function addNewerEntries(
   context: Pick<ReplicaContext, "map" | "placement">,
-  locks: readonly PaxosMessage[],
+  intents: readonly PaxosMessage[],
   votes: Map<PaxosMessage, Vote>,
   onUnreadable: (key: string) => void,
 ): Promise<void> {
   const { reader } = context.map;
   const isSuspect = trackSuspects(context);
-  const keys = locks.map(({ key }) => key);
+  const keys = intents.map(({ key }) => key);
   const headers = await reader.readAll(keys, "header", onUnreadable);
 
   let bytes = 0;
-  for (const [position, message] of locks.entries()) {
+  for (const [position, message] of intents.entries()) {
     const header = headers[position];
-    if (!isPending(message.proposal?.lock as Lock, header?.version)) {
+    if (!isPending(message.proposal?.lock as Intent, header?.version)) {
       continue;
     }
     if (bytes > MAX_MESSAGE_BYTES) {
@@ -167,19 +168,19 @@ async function answerPrepares(
   const proposals = await reader.readAll(proposalKeys.slice(0, count), "entry", onUnreadable);
   const entries = await reader.readAll(keys.slice(0, count), "entry", onUnreadable);
 
-  // Look for a lock that has arrived between those reads, whose ballot then refuses the Prepare.
+  // Look for an intent that has arrived between those reads, whose ballot then refuses the Prepare.
   // The entry may be pending, and a round that changes nothing would report it without waiting.
-  const lockedKeys = keys.slice(0, count).filter((key) => context.locks.mayHave(key));
-  const locks =
-    lockedKeys.length === 0
+  const intentKeys = keys.slice(0, count).filter((key) => context.intents.mayHave(key));
+  const intents =
+    intentKeys.length === 0
       ? []
-      : await reader.readAll(lockedKeys.map(proposalKey), "header", onUnreadable);
-  const lockBallots = new Map(lockedKeys.map((key, at) => [key, locks[at]?.version]));
+      : await reader.readAll(intentKeys.map(proposalKey), "header", onUnreadable);
+  const intentBallots = new Map(intentKeys.map((key, at) => [key, intents[at]?.version]));
 
   return proposals.map(unlessSuspect).map((accepted, position) => {
     const message = prepares[position] as PaxosMessage;
     const entry = unlessSuspect(entries[position]);
-    const lockBallot = lockBallots.get(message.key);
-    return promise(message, { accepted, entry, lockBallot, isDiskFull });
+    const intentBallot = intentBallots.get(message.key);
+    return promise(message, { accepted, entry, intentBallot, isDiskFull });
   });
 }

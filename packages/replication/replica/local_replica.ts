@@ -60,12 +60,12 @@ export class LocalReplica {
     form: F,
     signal: AbortSignal | undefined,
   ): Promise<Omit<ReadResponse, "record"> & { record: Records[F] | undefined }> {
-    const { map, placement, locks } = this.#context;
+    const { map, placement, intents } = this.#context;
     const covered = trackCoverage(placement);
     const isSuspect = trackSuspects(this.#context);
     const cached = map.reader.peek(key, form);
     const record = cached === undefined ? await map.reader.read(key, form, signal) : cached.record;
-    const pending = locks.mayHave(key) ? (await locks.findPending([key]))[0]?.lock : undefined;
+    const pending = intents.mayHave(key) ? (await intents.findPending([key]))[0]?.lock : undefined;
     return {
       pending,
       record: isSuspect(record) ? undefined : record,
@@ -75,14 +75,14 @@ export class LocalReplica {
   }
 
   async replicate(entry: Entry): Promise<ReplicaResponse> {
-    const { placement, locks } = this.#context;
+    const { placement, intents } = this.#context;
     const partition = partitionOf(entry.key);
     if (!isWritable(placement, entry.key)) {
       throw drainingError(partition);
     }
     await mergeReplicated(this.#context, [entry], "write");
     const { key } = entry;
-    const pending = locks.mayHave(key) ? (await locks.findPending([key]))[0]?.lock : undefined;
+    const pending = intents.mayHave(key) ? (await intents.findPending([key]))[0]?.lock : undefined;
     return { isInSync: placement.states.isInSync(partition), pending };
   }
 

@@ -73,7 +73,7 @@ export class Quarantine {
   /** When this process started, by the monotonic clock. */
   readonly #startedAt = performance.now();
   /** Lets one repair session at a time open the quarantine store, which locks its directory. */
-  readonly #storeLock = new Semaphore(1);
+  readonly #storeMutex = new Semaphore(1);
   #lastInMajorityAt: number | undefined;
   #lastObservedAt: number;
   #isRejoining = false;
@@ -234,7 +234,7 @@ export class Quarantine {
   /** Quarantines values that damage has revealed. See suspect_values.ts. */
   async moveSuspects(suspects: readonly Entry[]): Promise<void> {
     const cutoff = purgeHorizonOf(this.#replica);
-    await this.#storeLock.run(async () => {
+    await this.#storeMutex.run(async () => {
       const store = await this.#openStore(cutoff);
       await store.merge(suspects).finally(() => store.close());
     });

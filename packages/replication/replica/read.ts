@@ -153,11 +153,11 @@ export async function handleRead(
     }
   }
 
-  const { locks } = context;
+  const { intents } = context;
   const records = [...response.entries, ...response.headers];
-  const mayBeLocked = records.filter(({ key }) => locks.mayHave(key)).map(({ key }) => key);
-  if (mayBeLocked.length > 0) {
-    response.pending = await locks.findPending(mayBeLocked, onUnreadable);
+  const mayHaveIntents = records.filter(({ key }) => intents.mayHave(key)).map(({ key }) => key);
+  if (mayHaveIntents.length > 0) {
+    response.pending = await intents.findPending(mayHaveIntents, onUnreadable);
   }
 
   response.status = replicaStatus(placement, covered());

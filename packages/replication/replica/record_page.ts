@@ -8,7 +8,7 @@ const REGISTER_PREFIX = proposalKey(RECORD_PREFIX);
 
 /** Covers one page of the store's scan, which also bounds the size of its decisions. */
 export async function listRecords(
-  { map, placement, locks }: ReplicaContext,
+  { map, placement, intents }: ReplicaContext,
   { after = RECORD_PREFIX, since }: Messages["ListRecordsRequest"],
 ): Promise<RpcResponse<"ListRecords">> {
   const covered = trackCoverage(placement);
@@ -33,8 +33,8 @@ export async function listRecords(
     }
   }
 
-  if (locks.held.size > 0) {
-    placement.recordLock(map.clock.latest());
+  if (intents.held.size > 0) {
+    placement.recordIntent(map.clock.latest());
   }
   const { locksUntil } = placement;
   return { records, nextCursor, locksUntil, status: replicaStatus(placement, covered()) };

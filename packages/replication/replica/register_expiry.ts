@@ -19,15 +19,15 @@ export function hasExpired(map: VersionedMap, ballot: string): boolean {
   return versionTime(ballot) < expiryHorizon(map);
 }
 
-/** Whether a register has expired, and has no lock and no proposal that still needs a commit. */
+/** Whether a register has expired, and has no intent and no proposal that still needs a commit. */
 export async function isObsolete(map: VersionedMap, register: Entry): Promise<boolean> {
   if (!hasExpired(map, register.version)) {
     return false;
   }
 
-  const { entry: proposed, lock } = proposalIn(register);
+  const { entry: proposed, lock: intent } = proposalIn(register);
   if (proposed === undefined) {
-    return lock === undefined;
+    return intent === undefined;
   }
   const committed = await map.reader.read(ownerOf(register.key), "header");
   return isCovered(proposed, committed);

@@ -3,7 +3,7 @@ import type { Priority, WorkContext } from "@dnd/async";
 import {
   type Entry,
   type EntryHeader,
-  type Lock,
+  type Intent,
   partitionOf,
   type ReplicaStatus,
   type Vote,
@@ -12,13 +12,13 @@ import type { VersionedMap } from "@dnd/store";
 import { assertInvariant, HOUR_MS, tombstoneOf, withoutBallot } from "@dnd/store/replica";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
-import type { LockTable } from "./lock_table.ts";
+import type { IntentTable } from "./intent_table.ts";
 
 export interface ReplicaContext extends WorkContext {
   /** The local store. */
   readonly map: VersionedMap;
   readonly placement: Placement;
-  readonly locks: LockTable;
+  readonly intents: IntentTable;
   /** The priority of the operation that this node is coordinating. Default: `client`. */
   readonly priority?: Priority;
   /** Tells watchers of the entries that have changed the local store. */
@@ -31,8 +31,8 @@ export interface ReplicaContext extends WorkContext {
 export interface ReplicaResponse {
   /** Only an in-sync replica counts in a majority. It may still be lagging. */
   isInSync: boolean;
-  /** The lock that makes the key pending there. Its transaction must end before the answer. */
-  pending?: Lock | undefined;
+  /** The intent that makes the key pending there. Its transaction must end before the answer. */
+  pending?: Intent | undefined;
 }
 
 /** What a read needs: the header, the header with the content type, or also the value. */

@@ -116,11 +116,12 @@ export async function handleReplicate(
     }
   }
 
-  const { locks } = context;
-  const mayBeLocked = entries.filter(({ key }) => locks.mayHave(key)).map(({ key }) => key);
-  const unreadableLocks = new Set<string>();
-  const refuse = (key: string) => void unreadableLocks.add(key);
-  const pending = mayBeLocked.length === 0 ? [] : await locks.findPending(mayBeLocked, refuse);
+  const { intents } = context;
+  const mayHaveIntents = entries.filter(({ key }) => intents.mayHave(key)).map(({ key }) => key);
+  const unreadableIntents = new Set<string>();
+  const refuse = (key: string) => void unreadableIntents.add(key);
+  const pending =
+    mayHaveIntents.length === 0 ? [] : await intents.findPending(mayHaveIntents, refuse);
 
   // List the partitions whose entries were dropped, even if they have stopped draining by now, or
   // the coordinator would count an acknowledgement.
@@ -129,9 +130,9 @@ export async function handleReplicate(
   const drainingPartitions = [...new Set(unacknowledged)];
   const positionsOf = (failed: ReadonlySet<Entry>) =>
     entries.flatMap((entry, position) =>
-      failed.has(entry) || unreadableLocks.has(entry.key) ? [position] : [],
+      failed.has(entry) || unreadableIntents.has(entry.key) ? [position] : [],
     );
-  const hasFailures = refused.length > 0 || unreadableLocks.size > 0;
+  const hasFailures = refused.length > 0 || unreadableIntents.size > 0;
   const refusedEntries = hasFailures ? positionsOf(new Set(refused)) : [];
   const unreadableEntries = hasFailures ? positionsOf(new Set(unreadable)) : [];
   const backgroundShare = context.pacer.share;

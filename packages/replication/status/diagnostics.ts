@@ -5,7 +5,7 @@ import { checkKey, headerOf, isLive, supersedes, versionTime } from "@dnd/store/
 import type { NodeContext } from "../context.ts";
 import type { DiskSample } from "./disk_sampler.ts";
 import { assessHealth, type ClusterHealth } from "./health.ts";
-import { isLock, proposalKey } from "../paxos/registers.ts";
+import { isIntent, proposalKey } from "../paxos/registers.ts";
 import { displayName } from "../peer.ts";
 import {
   fetchStatuses,
@@ -55,7 +55,7 @@ export interface ReplicaReport {
   isNewest?: boolean;
   isInSync?: boolean;
   /**
-   * When the transaction whose lock the replica has began, in milliseconds since the Unix epoch.
+   * When the transaction whose intent the replica has began, in milliseconds since the Unix epoch.
    */
   lockedAt?: number | undefined;
   error?: Error;
@@ -153,7 +153,7 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
   const inspect = async (id: string): Promise<ReplicaReport> => {
     if (id === placement.self.id) {
       const { record, isInSync } = await context.localReplica.read(key, "value");
-      const lockedAt = lockTimeOf(await map.reader.read(registerKey, "entry"));
+      const lockedAt = intentTimeOf(await map.reader.read(registerKey, "entry"));
       return { id, header: record && headerOf(toEntry(record)), isInSync, lockedAt };
     }
 
@@ -168,7 +168,12 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
       const response = await rpc.to(peer).call("Read", request, options);
       const isInSync = inSyncPartitionsOf(response).has(partition);
       const headerFor = (wanted: string) => response.headers.find((each) => each.key === wanted);
-      return { id, header: headerFor(key), isInSync, lockedAt: lockTimeOf(headerFor(registerKey)) };
+      return {
+        id,
+        header: headerFor(key),
+        isInSync,
+        lockedAt: intentTimeOf(headerFor(registerKey)),
+      };
     } catch (error) {
       return { id, error: error as Error };
     }
@@ -191,9 +196,9 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
   }));
 }
 
-/** Returns the time of a proposal register's ballot, if it holds the lock of a transaction. */
-function lockTimeOf(register: Entry | EntryHeader | undefined): number | undefined {
-  return register !== undefined && isLock(register) ? versionTime(register.version) : undefined;
+/** Returns the time of a proposal register's ballot, if it holds the intent of a transaction. */
+function intentTimeOf(register: Entry | EntryHeader | undefined): number | undefined {
+  return register !== undefined && isIntent(register) ? versionTime(register.version) : undefined;
 }
 
 function toMemberStatus(status: StatusResponse): MemberStatus {

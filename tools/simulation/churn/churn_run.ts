@@ -6,7 +6,7 @@ import { SimulatedCluster } from "../cluster/cluster.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
 import { skipHours } from "../cluster/hours.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
-import { assertNoLocks } from "../cluster/registers.ts";
+import { assertNoIntents } from "../cluster/registers.ts";
 import type { CopyMethod } from "../cluster/snapshots.ts";
 import { invariant } from "../invariant_violation.ts";
 import { pick, randomInt } from "../prng.ts";
@@ -88,7 +88,7 @@ export function churnRun(seed: number, copyMethod: CopyMethod = "keys"): Promise
       }
 
       await Promise.all(cluster.nodes.map((node) => assertPurgesTombstonesBefore(healthyAt, node)));
-      await assertNoLocks(cluster.nodes, 10 * SECOND_MS);
+      await assertNoIntents(cluster.nodes, 10 * SECOND_MS);
       assertNoQuarantine(cluster.nodes.filter((node) => !outages.victims.has(node)));
       await clients.verify();
     }

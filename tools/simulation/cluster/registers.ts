@@ -35,22 +35,22 @@ export async function registersOf({ map }: SimulatedNode): Promise<Entry[]> {
   return registers;
 }
 
-/** Checks that the disks of the running nodes have no lock of a transaction, after this long. */
-export async function assertNoLocks(
+/** Checks that the disks of the running nodes have no intent of a transaction, after this long. */
+export async function assertNoIntents(
   nodes: readonly SimulatedNode[],
   timeoutMs: number,
 ): Promise<void> {
   const deadline = Date.now() + timeoutMs;
-  const findLocks = async (node: SimulatedNode) =>
-    (await registersOf(node)).filter(isLock).map(({ key }) => `"${ownerOf(key)}" on ${node.id}`);
+  const findIntents = async (node: SimulatedNode) =>
+    (await registersOf(node)).filter(isIntent).map(({ key }) => `"${ownerOf(key)}" on ${node.id}`);
 
   while (true) {
     const isLastCheck = Date.now() >= deadline;
-    const locks = (await Promise.all(nodes.filter(({ isUp }) => isUp).map(findLocks))).flat();
-    if (locks.length === 0) {
+    const intents = (await Promise.all(nodes.filter(({ isUp }) => isUp).map(findIntents))).flat();
+    if (intents.length === 0) {
       return;
     }
-    invariant(!isLastCheck, `These keys stay locked: ${locks.join(", ")}`);
+    invariant(!isLastCheck, `These keys keep an intent: ${intents.join(", ")}`);
     await sleep(Math.min(SECOND_MS / 2, deadline - Date.now()));
   }
 }
@@ -72,8 +72,8 @@ export async function hasLargeRegister(nodes: readonly SimulatedNode[]): Promise
   return registers.flat().some(({ value }) => (value?.length ?? 0) > MAX_SHRUNKEN_BYTES);
 }
 
-/** A promise is empty, and so decodes as a proposal without a lock. */
-function isLock({ value = new Uint8Array() }: Entry): boolean {
+/** A promise is empty, and so decodes as a proposal without an intent. */
+function isIntent({ value = new Uint8Array() }: Entry): boolean {
   return decode("Proposal", value).lock !== undefined;
 }
 

@@ -62,7 +62,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a result is reported before its commit": {
     file: "replication/atomic/proposer.ts",
-    original: "await (replicas.ignoringLocks().store([entry])[0] as Promise<Acks>)",
+    original: "await (replicas.ignoringIntents().store([entry])[0] as Promise<Acks>)",
     replacement: "(replicas.store([entry])[0].catch(() => {}), { acked: 2 })",
     caughtBy: "slow-commit",
   },

@@ -277,7 +277,7 @@ export const FILE_COPY_MUTANTS: Record<string, Mutant> = {
   // The swap
   "files: a swap overlaps a maintenance cycle": {
     file: "replication/maintenance.ts",
-    original: "this.#cycleLock.run(run)",
+    original: "this.#cycleMutex.run(run)",
     replacement: "run()",
     caughtBy: "install-between-cycles",
   },

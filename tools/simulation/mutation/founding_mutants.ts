@@ -9,13 +9,13 @@ export const FOUNDING_MUTANTS: Record<string, Mutant> = {
     caughtBy: "scale-up-during-outage",
   },
   "founding: a starting node accepts writes before it has joined": {
-    file: "replication/gate/startup_gate.ts",
+    file: "replication/gate/startup_barrier.ts",
     original: "hasJoined && canRoute",
     replacement: "canRoute",
     caughtBy: "founder-starts-last",
   },
   "founding: the startup ends although the node has not joined": {
-    file: "replication/gate/startup_gate.ts",
+    file: "replication/gate/startup_barrier.ts",
     original: "now >= this.#endsAt && this.#placement.hasJoined",
     replacement: "now >= this.#endsAt",
     caughtBy: "founder-starts-last",

@@ -156,7 +156,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "early-expiry",
   },
   "the first requests do not wait for the peers' times": {
-    file: "replication/gate/startup_gate.ts",
+    file: "replication/gate/startup_barrier.ts",
     original: " && this.#progress.isClockSettled()",
     replacement: "",
     caughtBy: "restart-with-wrong-clock",
@@ -296,7 +296,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "impossible-quorum",
   },
   "a starting node takes its peers as down": {
-    file: "replication/gate/startup_gate.ts",
+    file: "replication/gate/startup_barrier.ts",
     original: " || mayGetQuorum",
     replacement: "",
     caughtBy: "quorum-during-restart",

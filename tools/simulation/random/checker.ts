@@ -5,7 +5,7 @@ import type { SimulatedDisk } from "../cluster/disk.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
 import { skipHours } from "../cluster/hours.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
-import { assertNoLocks, assertRegistersDisappear } from "../cluster/registers.ts";
+import { assertNoIntents, assertRegistersDisappear } from "../cluster/registers.ts";
 import type { Watcher } from "../cluster/watcher.ts";
 import { Race } from "../history/race.ts";
 import { invariant } from "../invariant_violation.ts";
@@ -14,7 +14,7 @@ import { MINUTE_MS, SECOND_MS, waitUntil } from "../virtual_time.ts";
 import { OutageCounters } from "./outage_counters.ts";
 
 const CONVERGENCE_TIMEOUT_MS = 5 * MINUTE_MS;
-const UNLOCK_TIMEOUT_MS = 10 * SECOND_MS;
+const RESOLUTION_TIMEOUT_MS = 10 * SECOND_MS;
 const ALL_PARTITIONS = Array.from({ length: PARTITION_COUNT }, (_, partition) => partition);
 const EMPTY_DIGEST = 0n;
 
@@ -113,7 +113,7 @@ export class Checker {
     // This finishes the abandoned proposals, whose effects the final reads then include. It
     // allows only seconds for a sweep, in which a narrow link could not carry a large proposal.
     this.#cluster.network.links.heal();
-    await assertNoLocks(this.#cluster.nodes, UNLOCK_TIMEOUT_MS);
+    await assertNoIntents(this.#cluster.nodes, RESOLUTION_TIMEOUT_MS);
     await assertRegistersDisappear(this.#cluster);
     await this.race.verify(pick(this.#cluster.nodes));
     await this.outageCounters.verify(pick(this.#cluster.nodes));

@@ -35,9 +35,9 @@ const CLIENT_RPCS: readonly RpcName[] = ["Paxos", "Read", "ListRecords", "Heartb
 
 const add = (key: string, by = 1) => ({ op: "increment", key, by }) as const;
 
-/** A node fills its peers while it has the locks and the decision of a dead coordinator. */
+/** A node fills its peers while it has the intents and the decision of a dead coordinator. */
 const BOOTSTRAP: Scenario = {
-  id: "bootstrap-keeps-locks",
+  id: "bootstrap-keeps-intents",
   title: "finishes a decided transaction on the nodes that have copied its partitions",
   size: 1,
   replicationFactor: 3,
@@ -48,10 +48,10 @@ const BOOTSTRAP: Scenario = {
     const record = recordKey(partitionOf("a"), ballot);
     const version = withBallot(ballot, ballot);
     const keys = ["a", "b"].map((key) => ({ key, entry: { ...textEntry(key), version } }));
-    const lock = { record, patienceMs: MINUTE_MS };
+    const intent = { record, patienceMs: MINUTE_MS };
     const outcome = { entry: { key: record, version }, decision: encode("Decision", { keys }) };
     const messages = [
-      ...keys.map(({ key }) => ({ key, ballot, proposal: { lock } })),
+      ...keys.map(({ key }) => ({ key, ballot, proposal: { lock: intent } })),
       { key: record, ballot, proposal: outcome },
     ];
     await source.replicator.handleRpc("Paxos", encode("PaxosRequest", { messages }));

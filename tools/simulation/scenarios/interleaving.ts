@@ -17,7 +17,7 @@ export const STEP_MS = 300;
 export const READ: Operation = { kind: "read" };
 export const INCREMENT: Write = { kind: "increment", by: 1 };
 
-type Step = "prepare" | "accept" | "write";
+type Phase = "prepare" | "accept" | "write";
 
 export function create(value: number): Write {
   return { kind: "write", value, ifNoneMatch: "*" };
@@ -56,7 +56,7 @@ export class Stage extends History {
 
   /** Holds back a node's messages of one step, until the returned function is called. */
   hold(
-    step: Step,
+    step: Phase,
     sender: SimulatedNode,
     receivers: readonly SimulatedNode[] = this.cluster.nodes,
   ): () => void {
@@ -84,7 +84,7 @@ export class Stage extends History {
   async interrupt(
     node: SimulatedNode,
     operation: Operation,
-    { step, reaching }: { step: Step; reaching: readonly SimulatedNode[] },
+    { step, reaching }: { step: Phase; reaching: readonly SimulatedNode[] },
   ): Promise<void> {
     const others = this.cluster.nodes.filter((other) => !reaching.includes(other));
     const release = this.hold(step, node, others);
@@ -111,7 +111,7 @@ export async function sendPaxos(
   return decode("PaxosResponse", await replicator.handleRpc("Paxos", request));
 }
 
-function stepOf({ name, body }: Rpc): Step | undefined {
+function stepOf({ name, body }: Rpc): Phase | undefined {
   if (name !== "Paxos") {
     return name === "Replicate" ? "write" : undefined;
   }

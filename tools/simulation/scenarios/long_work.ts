@@ -9,7 +9,7 @@ import { MINUTE_MS, SECOND_MS, waitUntil } from "../virtual_time.ts";
 import { put, textEntry, VALUE } from "./fixtures.ts";
 
 /** Holds back whatever passes it, until it is opened. */
-export class Gate {
+export class Latch {
   isReached = false;
   open: () => void = () => {};
   readonly #opened = new Promise<void>((resolve) => (this.open = resolve));

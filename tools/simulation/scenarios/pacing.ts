@@ -10,7 +10,7 @@ import {
   assertDeliversHint,
   assertSettles,
   awaitThat,
-  Gate,
+  Latch,
   isRunning,
   storeOnlyOn,
 } from "./long_work.ts";
@@ -54,14 +54,14 @@ export const PACING_SCENARIOS: readonly Scenario[] = [
       await previous.replicator.membership.setReplicationFactor(1);
       await awaitState(previous, KEY, "draining");
 
-      const gate = new Gate();
+      const latch = new Latch();
       for (const { pacer } of cluster.nodes) {
         pacer.run = (slice, options) =>
-          options?.priority === "unpaced" ? slice() : gate.pass().then(slice);
+          options?.priority === "unpaced" ? slice() : latch.pass().then(slice);
       }
       await storeOnlyOn(previous, KEY);
       await awaitThat("the key is handed off", () => heir.map.get(KEY) === VALUE);
-      gate.open();
+      latch.open();
     },
   },
   {
@@ -69,15 +69,15 @@ export const PACING_SCENARIOS: readonly Scenario[] = [
     title: "repairs values during a sweep, and leaves the other differences until it has ended",
     size: 1,
     async run(cluster, [sweeping]) {
-      const gate = new Gate();
+      const latch = new Latch();
       const { reader } = sweeping.map;
       const scan = reader.scanInternalEntries.bind(reader);
       reader.scanInternalEntries = async function* () {
-        await gate.pass();
+        await latch.pass();
         yield* scan();
       };
       await seedKeys(cluster, 10);
-      await awaitThat("a sweep begins", () => gate.isReached, 6 * MINUTE_MS);
+      await awaitThat("a sweep begins", () => latch.isReached, 6 * MINUTE_MS);
       const other = cluster.addNode();
       await growTo(cluster, 2, { timeoutMs: 30 * SECOND_MS });
       await sleep(5 * SECOND_MS);
@@ -88,7 +88,7 @@ export const PACING_SCENARIOS: readonly Scenario[] = [
       assertStored([sweeping], { key: KEY, value: VALUE });
       invariant(!sweeping.disk.has("absent"), "A bucket with equal values was scanned");
 
-      gate.open();
+      latch.open();
       await awaitThat("the tombstone arrives", () => sweeping.disk.has("absent"), MINUTE_MS);
     },
   },

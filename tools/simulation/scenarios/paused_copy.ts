@@ -7,7 +7,7 @@ import type { SimulatedNode } from "../cluster/node.ts";
 import type { SnapshotStep } from "../cluster/snapshots.ts";
 import { invariant } from "../invariant_violation.ts";
 import { MINUTE_MS } from "../virtual_time.ts";
-import { assertSettles, awaitThat, Gate } from "./long_work.ts";
+import { assertSettles, awaitThat, Latch } from "./long_work.ts";
 
 export const KEY_COUNT = 60;
 
@@ -19,7 +19,7 @@ export type CopyPoint = SnapshotStep | "prepared" | "last-round";
 
 export class PausedCopy {
   readonly receiver: SimulatedNode;
-  readonly #gate = new Gate();
+  readonly #latch = new Latch();
   readonly #disks = new Map<CopyPoint, SimulatedDisk>();
 
   /** @param receiver must have just started */
@@ -28,7 +28,7 @@ export class PausedCopy {
     const reach = async (point: CopyPoint) => {
       this.#disks.set(point, receiver.disk.copy());
       if (point === pausePoint) {
-        await this.#gate.pass();
+        await this.#latch.pass();
       }
     };
     receiver.onSnapshotStep = reach;
@@ -50,13 +50,16 @@ export class PausedCopy {
 
   async reached(): Promise<this> {
     const { snapshotResults } = this.receiver;
-    await awaitThat("a file copy pauses", () => this.#gate.isReached || snapshotResults.length > 0);
-    invariant(this.#gate.isReached, `The file copy has ended early: ${snapshotResults.join()}`);
+    await awaitThat(
+      "a file copy pauses",
+      () => this.#latch.isReached || snapshotResults.length > 0,
+    );
+    invariant(this.#latch.isReached, `The file copy has ended early: ${snapshotResults.join()}`);
     return this;
   }
 
   resume(): void {
-    this.#gate.open();
+    this.#latch.open();
   }
 
   /** Resumes the copy, and returns the disk as the swap has left it, before any repair session. */

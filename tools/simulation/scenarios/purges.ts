@@ -20,7 +20,7 @@ import {
   assertDeliversHint,
   assertSettles,
   awaitThat,
-  Gate,
+  Latch,
   isRunning,
   storeOnlyOn,
 } from "./long_work.ts";
@@ -142,23 +142,23 @@ function duringPurge(
       await seedKeys(cluster, keyCount);
       await put(heir, { key: KEY, w: "all" });
 
-      const gate = new Gate();
+      const latch = new Latch();
       const { reader } = node.map;
       const scanHeaderPages = reader.scanHeaderPages.bind(reader);
       reader.scanHeaderPages = async function* (fromBucket, ...rest) {
         const isOfKey = fromBucket === partitionOf(KEY) * BUCKETS_PER_PARTITION;
-        if (isOfKey && !gate.isReached && isRunning(node, "purge")) {
-          await gate.pass();
+        if (isOfKey && !latch.isReached && isRunning(node, "purge")) {
+          await latch.pass();
         }
         yield* scanHeaderPages(fromBucket, ...rest);
       };
       await node.replicator.membership.setReplicationFactor(2);
-      await awaitThat("the purge begins", () => gate.isReached);
+      await awaitThat("the purge begins", () => latch.isReached);
       // The other nodes finish their handoffs.
       await sleep(5 * SECOND_MS);
 
-      await script(cluster, { node, heir, resume: gate.open });
-      gate.open();
+      await script(cluster, { node, heir, resume: latch.open });
+      latch.open();
       await assertSettles(cluster, keyCount);
     },
   };

@@ -22,7 +22,7 @@ import {
   withCopies,
 } from "./copies.ts";
 import { KEY } from "./fixtures.ts";
-import { awaitThat, Gate } from "./long_work.ts";
+import { awaitThat, Latch } from "./long_work.ts";
 import { STEP_MS } from "./interleaving.ts";
 import type { Scenario } from "./scenario.ts";
 
@@ -424,13 +424,13 @@ async function watch({ replicator }: SimulatedNode): Promise<() => Promise<Chang
   };
 }
 
-/** Keeps a node from removing its registers, until the returned gate is opened. */
-function pauseSweep({ map }: SimulatedNode): Gate {
-  const gate = new Gate();
+/** Keeps a node from removing its registers, until the returned latch is opened. */
+function pauseSweep({ map }: SimulatedNode): Latch {
+  const latch = new Latch();
   const purge = map.purge.bind(map);
   map.purge = async (registers) => {
-    await gate.pass();
+    await latch.pass();
     return purge(registers);
   };
-  return gate;
+  return latch;
 }

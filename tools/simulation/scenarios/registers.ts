@@ -26,7 +26,7 @@ import {
   Stage,
   STEP_MS,
 } from "./interleaving.ts";
-import { awaitThat, Gate } from "./long_work.ts";
+import { awaitThat, Latch } from "./long_work.ts";
 import type { Scenario } from "./scenario.ts";
 
 export const REGISTER_SCENARIOS: readonly Scenario[] = [
@@ -167,21 +167,21 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
       const oldBallot = nextVersion(Date.now());
       await sendPaxos(first, { key, ballot: oldBallot });
 
-      const gate = new Gate();
+      const latch = new Latch();
       const purge = first.map.purge.bind(first.map);
       first.map.purge = async (registers) => {
         if (registers.some(({ version }) => version === oldBallot)) {
-          await gate.pass();
+          await latch.pass();
         }
         return purge(registers);
       };
       await expireRegisters(stage.cluster);
-      await awaitThat("the sweep is about to remove the promise", () => gate.isReached);
+      await awaitThat("the sweep is about to remove the promise", () => latch.isReached);
 
       stage.holdAntiEntropy();
       const ballot = nextVersion(first.map.clock.now());
       await sendPaxos(first, { key, ballot });
-      gate.open();
+      latch.open();
       await sleep(2 * SECOND_MS);
 
       const isKept = (await registersOf(first)).some(({ version }) => version === ballot);
@@ -336,21 +336,21 @@ async function loseAcceptedIncrement(
   await sleep(2 * SECOND_MS);
 }
 
-/** Stalls the last read of a replica's next promise, until the returned gate is opened. */
-function pauseNextVote({ map: { reader } }: SimulatedNode): Gate {
+/** Stalls the last read of a replica's next promise, until the returned latch is opened. */
+function pauseNextVote({ map: { reader } }: SimulatedNode): Latch {
   const readAll = reader.readAll.bind(reader);
-  const gate = new Gate();
+  const latch = new Latch();
 
   Object.assign(reader, {
     async readAll(...args: Parameters<typeof readAll>) {
       const records = await readAll(...args);
-      if (!gate.isReached && args[0].includes(KEY) && args[1] === "entry") {
-        await gate.pass();
+      if (!latch.isReached && args[0].includes(KEY) && args[1] === "entry") {
+        await latch.pass();
       }
       return records;
     },
   });
-  return gate;
+  return latch;
 }
 
 /** Holds back the Accept of an increment until a competitor has finished, and a step after that. */

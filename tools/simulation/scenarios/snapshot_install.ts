@@ -13,7 +13,7 @@ import { invariant } from "../invariant_violation.ts";
 import { HOUR_MS, SECOND_MS, skipTime, sleep } from "../virtual_time.ts";
 import { assertPurged, assertStored } from "./assertions.ts";
 import { assertCounts, deleteKey, KEY, put, VALUE } from "./fixtures.ts";
-import { awaitThat, Gate, storeOnlyOn } from "./long_work.ts";
+import { awaitThat, Latch, storeOnlyOn } from "./long_work.ts";
 import { assertFilled, assertResult, joinUntil, KEY_COUNT, PausedCopy } from "./paused_copy.ts";
 import type { Scenario } from "./scenario.ts";
 
@@ -179,7 +179,7 @@ export const SNAPSHOT_INSTALL_SCENARIOS: readonly Scenario[] = [
     ...TWO_NODES,
     async run(cluster) {
       const copy = await joinUntil(cluster, "prepared");
-      const cycle = new Gate();
+      const cycle = new Latch();
       copy.receiver.map.disk.isFull = () => cycle.pass().then(() => false);
       await sleep(2 * SECOND_MS);
       copy.resume();

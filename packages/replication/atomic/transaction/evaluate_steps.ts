@@ -13,7 +13,7 @@ export const MAX_TRANSACTION_BYTES: number = 16 * 1024 * 1024;
 /** About what a decision needs for an entry, apart from its key and its value. */
 const ENTRY_OVERHEAD_BYTES = 100;
 
-export interface Step extends UpdateRequest {
+export interface TransactionStep extends UpdateRequest {
   /** What its result has of the key's value. A repeat may leave out one that is `optional`. */
   returnsValue: "required" | "optional" | "no";
 }
@@ -26,7 +26,7 @@ export interface TransactionRequest extends Pick<
   /** Each key once. */
   keys: readonly string[];
   /** A function derives them from the states of the keys. Such a command has no `send`. */
-  steps: readonly Step[] | ((states: readonly KeyState[]) => readonly Step[]);
+  steps: readonly TransactionStep[] | ((states: readonly KeyState[]) => readonly TransactionStep[]);
 }
 
 export interface StepResult {

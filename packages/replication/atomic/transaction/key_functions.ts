@@ -17,7 +17,7 @@ import type { ReadDetail } from "../../replica/replica.ts";
 import type { UpdateRequest } from "../change.ts";
 import type { KeyState } from "../key_state.ts";
 import type { UpdateOptions, UpdateTicket } from "../update.ts";
-import { MAX_TRANSACTION_BYTES, type Step, type StepResult } from "./evaluate_steps.ts";
+import { MAX_TRANSACTION_BYTES, type TransactionStep, type StepResult } from "./evaluate_steps.ts";
 import { readTogether } from "./read_only.ts";
 import { checkSizes, MAX_LOADED_BYTES, submit } from "./transact.ts";
 
@@ -105,9 +105,9 @@ function stepsOf<T>(
   change: KeysChangeFunction<T>,
   states: readonly KeyState[],
   guard: UpdateTicket,
-): Step[] {
+): TransactionStep[] {
   const { key: firstKey } = (states[0] as KeyState).entry;
-  const toStep = (key: string, apply: Step["change"]): Step => {
+  const toStep = (key: string, apply: TransactionStep["change"]): TransactionStep => {
     return { key, change: apply, guard, returnsValue: "no" };
   };
 

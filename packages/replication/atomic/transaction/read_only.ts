@@ -1,6 +1,6 @@
-// A transaction that only reads takes no locks. It reads all keys twice. If no version has changed,
-// then all of those values were there together, at a moment between the two reads (Afek et al.,
-// "Atomic Snapshots of Shared Memory", 1993). Versions never return, and a delete leaves a
+// A transaction that only reads places no intents. It reads all keys twice. If no version has
+// changed, then all of those values were there together, at a moment between the two reads (Afek et
+// al., "Atomic Snapshots of Shared Memory", 1993). Versions never return, and a delete leaves a
 // tombstone, so a key cannot have changed and changed back.
 import { withoutBallot } from "@dnd/store/replica";
 import { read } from "../../coordinator/read.ts";
@@ -9,7 +9,7 @@ import type { KeyRecord, ReadDetail } from "../../replica/replica.ts";
 import type { UpdateTicket } from "../update.ts";
 import { mapInChunks } from "./in_chunks.ts";
 
-/** After this many, the keys are too busy, and the transaction takes locks. */
+/** After this many, the keys are too busy, and the transaction places intents. */
 const MAX_ATTEMPTS = 3;
 
 /**

@@ -15,7 +15,7 @@ describe("The record of a transaction", () => {
   });
   after(() => cluster[Symbol.asyncDispose]());
 
-  it("is refused before any key is locked if the names of its keys do not fit", async () => {
+  it("is refused before any intent is placed if the names of its keys do not fit", async () => {
     const { recordCount } = node.map;
 
     const failure = await failureOf(

@@ -5,7 +5,12 @@ import { withoutBallot } from "@dnd/store/replica";
 import type { ChangeOutcome } from "../change.ts";
 import type { KeyState } from "../key_state.ts";
 import type { KeyedSend } from "../recorded_response.ts";
-import type { KeyStates, Step, StepResult, TransactionRequest } from "./evaluate_steps.ts";
+import type {
+  KeyStates,
+  TransactionStep,
+  StepResult,
+  TransactionRequest,
+} from "./evaluate_steps.ts";
 
 /** Every later round of a key carries its receipts, so each keeps only some small values. */
 const MAX_VALUE_BYTES = 4 * 1024;
@@ -56,7 +61,7 @@ export function replaySteps(
 
   const results: StepResult[] = [];
   for (const [position, step] of response.steps.entries()) {
-    const { key, returnsValue } = (request.steps as Step[])[position] as Step;
+    const { key, returnsValue } = (request.steps as TransactionStep[])[position] as TransactionStep;
     const { version, existed, expiresAt } = step;
     const current = (states.get(key) as KeyState).finish();
     const isCurrent = returnsValue !== "no" && withoutBallot(current.version) === version;

@@ -1,8 +1,8 @@
-// Ends transactions: this node's own, and those whose locks it meets (paxos/transaction.ts). The
+// Ends transactions: this node's own, and those whose intents it meets (paxos/transaction.ts). The
 // requests that wait for the same transaction share that work, which outlasts each of them.
 import { DndError } from "@dnd/api";
 import { InFlightMap, performance, sleep, withTimeout } from "@dnd/async";
-import { ballotOfRecord, type Decision, type Lock, type PaxosMessage } from "@dnd/protocol";
+import { ballotOfRecord, type Decision, type Intent, type PaxosMessage } from "@dnd/protocol";
 import type { Clock } from "@dnd/store/replica";
 import type { StrictReplicas } from "../../coordinator/replicas.ts";
 import type { ReplicationEmitter } from "../../events.ts";
@@ -29,15 +29,15 @@ const RELEASE_TIMEOUT_PER_KEY_MS = 2;
 const FIRST_POLL_DELAY_MS = 1;
 const MAX_POLL_DELAY_MS = 32;
 
-/** The reports of a lock follow its unlock only briefly. */
+/** The reports of an intent follow its resolution only briefly. */
 const MAX_ENDED_RECORDS = 1_000;
 
-/** Few transactions are settled, and their locks are replaced soon afterwards. */
+/** Few transactions are settled, and their intents are replaced soon afterwards. */
 const MAX_SETTLED_RECORDS = 100;
 
 /** The calls that a settler makes to the members. */
 interface Calls {
-  /** Returns replicas that ignore locks, and that a signal stops. */
+  /** Returns replicas that ignore intents, and that a signal stops. */
   replicasFor: (signal: AbortSignal) => StrictReplicas;
   /** Asks a peer whether it is running a transaction. False if the member is no peer. */
   probe: (memberId: string, record: string, timeoutMs: number) => Promise<boolean>;
@@ -56,7 +56,7 @@ export class RecordSettler implements Settler {
   readonly #waits = new InFlightMap<string, Promise<void>>();
   readonly #rounds = new InFlightMap<string, Promise<Decision | undefined>>();
   readonly #ended = new Set<string>();
-  /** Without these, each lock of a transaction would move its whole decision again. */
+  /** Without these, each intent of a transaction would move its whole decision again. */
   readonly #settledReceipts = new Map<string, readonly KeyDecision[]>();
 
   constructor(clock: Clock, events: ReplicationEmitter, { replicasFor, probe, shrinker }: Calls) {
@@ -67,9 +67,9 @@ export class RecordSettler implements Settler {
     this.#shrinker = shrinker;
   }
 
-  async awaitEnd(lock: Lock, signal: AbortSignal): Promise<void> {
-    if (!this.#ended.has(lock.record)) {
-      const wait = share(this.#waits, lock.record, (own) => this.#awaitEnd(lock, own));
+  async awaitEnd(intent: Intent, signal: AbortSignal): Promise<void> {
+    if (!this.#ended.has(intent.record)) {
+      const wait = share(this.#waits, intent.record, (own) => this.#awaitEnd(intent, own));
       await withTimeout(wait, { signal });
     }
   }
@@ -96,34 +96,37 @@ export class RecordSettler implements Settler {
     return this.#running.has(record) || this.#releasing.has(record);
   }
 
-  release(record: string, unlocks: readonly PaxosMessage[]): void {
+  release(record: string, resolutions: readonly PaxosMessage[]): void {
     this.#recordEnd(record);
     this.#releasing.add(record);
     const send = (signal: AbortSignal) => {
       const replicas = this.#replicasFor(signal);
       const tombstone = tombstoneFor(record, ballotOfRecord(record));
-      // The tombstone goes last, or others would replace the locks before their unlocks arrive.
+      // The tombstone goes last, or others would replace the intents before their resolutions
+      // arrive.
       const sends = [
-        ...unlocks.map((each) => () => replicas.poll(each)),
+        ...resolutions.map((each) => () => replicas.poll(each)),
         () => Promise.all(replicas.store([tombstone])),
       ];
       return mapInChunks(sends, (chunk) => chunk.map((each) => Promise.allSettled([each()])));
     };
-    // Ignoring a failure is safe: a replica that keeps a lock replaces it (lock_watchdog.ts).
+    // Ignoring a failure is safe: a replica that keeps an intent replaces it (intent_watchdog.ts).
     const forget = () => this.#releasing.delete(record);
-    const timeoutMs = Math.max(RELEASE_TIMEOUT_MS, unlocks.length * RELEASE_TIMEOUT_PER_KEY_MS);
+    const timeoutMs = Math.max(RELEASE_TIMEOUT_MS, resolutions.length * RELEASE_TIMEOUT_PER_KEY_MS);
     withTimeout(send, { timeoutMs }).then(forget, forget);
   }
 
-  /** Looks for the record's tombstone for as long as the lock asks, and then forces the outcome. */
-  async #awaitEnd(lock: Lock, signal: AbortSignal): Promise<void> {
-    const { record } = lock;
+  /**
+   * Looks for the record's tombstone for as long as the intent asks, and then forces the outcome.
+   */
+  async #awaitEnd(intent: Intent, signal: AbortSignal): Promise<void> {
+    const { record } = intent;
     const replicas = this.#replicasFor(signal);
-    const forcedAt = performance.now() + remainingPatience(lock, this.#clock.earliest());
+    const forcedAt = performance.now() + remainingPatience(intent, this.#clock.earliest());
 
     for (let delayMs = FIRST_POLL_DELAY_MS; !this.#ended.has(record); delayMs *= 2) {
       // Probe first. A coordinator that has just finished has left the tombstone by then.
-      const isAbandoned = await this.#isAbandoned(lock, forcedAt - performance.now());
+      const isAbandoned = await this.#isAbandoned(intent, forcedAt - performance.now());
       if ((await replicas.lookUp([record], "version")[0])?.record !== undefined) {
         this.#recordEnd(record);
       } else if (isAbandoned || performance.now() >= forcedAt) {
@@ -134,9 +137,9 @@ export class RecordSettler implements Settler {
     }
   }
 
-  /** Whether a lock asks for probes, and its coordinator fails to confirm the transaction. */
-  async #isAbandoned(lock: Lock, remainingMs: number): Promise<boolean> {
-    const { record, coordinatorId, silenceMs = 0 } = lock;
+  /** Whether an intent asks for probes, and its coordinator fails to confirm the transaction. */
+  async #isAbandoned(intent: Intent, remainingMs: number): Promise<boolean> {
+    const { record, coordinatorId, silenceMs = 0 } = intent;
     if (coordinatorId === undefined || remainingMs <= 0 || this.isRunning(record)) {
       return false;
     }

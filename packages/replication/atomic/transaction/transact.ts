@@ -206,7 +206,9 @@ export function checkSizes(found: readonly Found[]): number {
   return bytes;
 }
 
-/** The record names each key that exists. A round would count them only after locking them. */
+/**
+ * The record names each key that exists. A round would count them only after placing its intents.
+ */
 function checkNames(found: readonly Found[]): void {
   const bytes = found.reduce((sum, { record }) => sum + Buffer.byteLength(record?.key ?? ""), 0);
   if (bytes > MAX_DECISION_BYTES) {

@@ -38,7 +38,7 @@ describe("A transaction", () => {
   });
   afterEach(async () => {
     cluster.network.intercept = () => {};
-    // Let the unlocks arrive.
+    // Let the resolutions arrive.
     await sleep(100);
   });
   after(() => cluster[Symbol.asyncDispose]());
@@ -93,7 +93,7 @@ describe("A transaction", () => {
     await transact([put("big/0", "1"), put("big/2", "2")]);
   });
 
-  it("takes no lock if it only reads", async () => {
+  it("places no intent if it only reads", async () => {
     cluster.network.rpcs.length = 0;
 
     await valuesOf("count", "doc", "absent");
@@ -186,7 +186,7 @@ describe("A transaction", () => {
     expect(outcomes).to.deep.equal(new Set(["not-applied"]));
   });
 
-  it("names no other key to those who share its round or meet its lock", async () => {
+  it("names no other key to those who share its round or meet its intent", async () => {
     cluster.network.intercept = ({ name }) => (name === "Replicate" ? blackhole() : undefined);
     const request = () => new ClientRequest({ timeoutMs: 1_000 });
     const send = (index: number, operations: TransactionOperation[]) =>
@@ -222,12 +222,12 @@ describe("A transaction", () => {
     expect(new Set(ballots).size).to.equal(1);
   });
 
-  it("is not settled again for each lock that has lost its unlock", async () => {
+  it("is not settled again for each intent that has lost its resolution", async () => {
     const keys = Array.from({ length: 8 }, (_, at) => `lost/${at}`);
     cluster.network.intercept = ({ from, name, body }) => {
       const messages = name === "Paxos" ? decode("PaxosRequest", body).messages : [];
-      const isUnlock = messages.some(({ proposal }) => proposal?.unlockedVersion !== undefined);
-      assert(!(from === nodes[0].id && isUnlock));
+      const isResolution = messages.some(({ proposal }) => proposal?.unlockedVersion !== undefined);
+      assert(!(from === nodes[0].id && isResolution));
     };
     await transact(keys.map((key) => put(key, "1")));
     cluster.network.rpcs.length = 0;

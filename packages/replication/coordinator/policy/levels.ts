@@ -4,7 +4,7 @@ import type { Placement } from "../../placement/placement.ts";
 
 /** The part of a request's trace (gate/client_request.ts) that a policy reports to. */
 export interface LockWaitTrace {
-  /** Records that the request has begun to wait for the lock that a transaction has on a key. */
+  /** Records that the request has begun to wait for the intent that a transaction has on a key. */
   recordLockWait?(key: string, ended: Promise<unknown>): void;
 }
 
@@ -14,7 +14,7 @@ export interface Consistency {
   /** Ends the wait for replicas. */
   readonly signal: AbortSignal;
   /** Whether pending keys are taken as they are. Default: false. */
-  readonly ignoresLocks?: boolean;
+  readonly ignoresIntents?: boolean;
   readonly trace?: LockWaitTrace | undefined;
   /** Wraps each wait for a large value, during which the request needs little memory. */
   readonly whileFetching?: (<T>(fetch: Promise<T>) => Promise<T>) | undefined;

@@ -1,7 +1,7 @@
 // The one rule that transactions add to reads and writes (paxos/transaction.ts): if a replica of a
 // quorum reports its key as pending, the answer waits until that transaction has ended.
 import { DndError, hasCode } from "@dnd/api";
-import { type Lock, partitionOf } from "@dnd/protocol";
+import { type Intent, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../../context.ts";
 import { gatherResponses } from "../../peers/gather_responses.ts";
 import type { ReplicaResponse } from "../../replica/replica.ts";
@@ -22,8 +22,8 @@ export async function awaitPending<T extends ReplicaResponse>(
   result: QuorumResult<T>,
 ): Promise<QuorumResult<T>> {
   try {
-    const locks = result.responses.flatMap(({ pending }) => pending ?? []);
-    await Promise.all(locks.map((lock) => awaitEnd(call, lock)));
+    const intents = result.responses.flatMap(({ pending }) => pending ?? []);
+    await Promise.all(intents.map((intent) => awaitEnd(call, intent)));
     return result;
   } catch (error) {
     // Do not pass the error on, because it may name another key of the transaction.
@@ -43,11 +43,14 @@ function describeDelay(error: unknown): string {
     : "has not ended in time";
 }
 
-async function awaitEnd({ context, signal, compromise }: QuorumCall, lock: Lock): Promise<void> {
-  const ended = context.settler.awaitEnd(lock, signal);
+async function awaitEnd(
+  { context, signal, compromise }: QuorumCall,
+  intent: Intent,
+): Promise<void> {
+  const ended = context.settler.awaitEnd(intent, signal);
   if (compromise !== undefined) {
     // The settler's strict quorums wait longer for silent replicas than this level may.
-    const shouldGiveUp = () => isRecordOutOfReach(context, lock);
+    const shouldGiveUp = () => isRecordOutOfReach(context, intent);
     const settled = await gatherResponses([Promise.allSettled([ended])], { shouldGiveUp });
     if (settled.length === 0) {
       throw new DndError("quorum-unavailable", "The record of a transaction is out of reach");
@@ -56,7 +59,7 @@ async function awaitEnd({ context, signal, compromise }: QuorumCall, lock: Lock)
   await ended;
 }
 
-function isRecordOutOfReach(context: NodeContext, { record }: Lock): boolean {
+function isRecordOutOfReach(context: NodeContext, { record }: Intent): boolean {
   const ids = context.placement.routingTable.replicasOf(partitionOf(record));
   return ids.filter((id) => !isOutOfReach(context, id)).length < majorityOf(ids.length);
 }

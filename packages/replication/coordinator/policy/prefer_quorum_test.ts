@@ -18,7 +18,7 @@ import {
 import { ClientRequest } from "../../gate/client_request.ts";
 import { RequestCoordinator } from "../../request_coordinator.ts";
 import type { Operation } from "../operation.ts";
-import type { StartupGate } from "../../gate/startup_gate.ts";
+import type { StartupBarrier } from "../../gate/startup_barrier.ts";
 
 const KEY = "k";
 const GET = { op: "get", key: KEY } as const;
@@ -38,7 +38,7 @@ async function answerOf<T extends Operation>(
 describe("The level prefer-quorum", () => {
   let cluster: StaticCluster;
   let first: TestNode, second: TestNode, third: TestNode, outsider: TestNode;
-  let gates: StartupGate[];
+  let gates: StartupBarrier[];
 
   function coordinatorOn(node: TestNode, consistency?: ConsistencyLevel): RequestCoordinator {
     const gate = gateOf(node, consistency);

@@ -109,10 +109,10 @@ export class Quorum {
   #run<T extends ReplicaResponse>(
     key: string,
     request: QuorumRequest<T>,
-    ignoresLocks = false,
+    ignoresIntents = false,
   ): Promise<QuorumResult<T>> {
     const result = this.call.add(request);
-    return ignoresLocks || this.#consistency.ignoresLocks === true
+    return ignoresIntents || this.#consistency.ignoresIntents === true
       ? result
       : result.then((each) => (isAnyPending(each) ? this.#awaitPending(key, each) : each));
   }

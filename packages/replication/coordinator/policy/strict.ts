@@ -86,8 +86,8 @@ export class Strict implements StrictReplicas {
     return responses.map(({ vote }) => vote);
   }
 
-  ignoringLocks(): Strict {
-    return new Strict(this.#context, { ...this.#options, ignoresLocks: true });
+  ignoringIntents(): Strict {
+    return new Strict(this.#context, { ...this.#options, ignoresIntents: true });
   }
 
   hasSpace(key: string, votes: readonly Vote[]): boolean {

@@ -8,8 +8,8 @@ export const PROGRESS_MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "items: 1",
     caughtBy: "transaction-shared-counter",
   },
-  "transactions: an outbid attempt keeps its locks": {
-    file: "replication/atomic/transaction/coordinator.ts",
+  "transactions: an outbid attempt keeps its intents": {
+    file: "replication/atomic/transaction/two_phase_commit.ts",
     original: "finally { if (evaluation === undefined)",
     replacement: "finally { if (false)",
     caughtBy: "transaction-clean-end",
@@ -27,49 +27,49 @@ export const PROGRESS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "transaction-stream-of-unavailable-keys",
   },
   "transactions: a shared round finds one failed key at a time": {
-    file: "replication/atomic/transaction/coordinator.ts",
+    file: "replication/atomic/transaction/two_phase_commit.ts",
     original: "void failures.set(item.key, error)",
     replacement: "Promise.reject(new KeyError(new Map([[item.key, error]])))",
     caughtBy: "transaction-stream-of-unavailable-keys",
   },
-  "transactions: each lock settles its record again": {
+  "transactions: each intent settles its record again": {
     file: "replication/atomic/transaction/settler.ts",
     original: "this.#settledReceipts.get(record) ??",
     replacement: "",
-    caughtBy: "transaction-with-many-abandoned-locks",
+    caughtBy: "transaction-with-many-abandoned-intents",
   },
-  "transactions: the locks of a record do not share its settling": {
+  "transactions: the intents of a record do not share its settling": {
     file: "replication/atomic/transaction/settler.ts",
     original: "running.get(record) ??",
     replacement: "",
-    caughtBy: "transaction-with-many-abandoned-locks",
+    caughtBy: "transaction-with-many-abandoned-intents",
   },
-  "transactions: a lock asks for no time to store large values": {
+  "transactions: an intent asks for no time to store large values": {
     file: "replication/paxos/transaction.ts",
     original: "PATIENCE_BYTES_PER_MS = 1_500",
     replacement: "PATIENCE_BYTES_PER_MS = Infinity",
     caughtBy: "transaction-large-values",
   },
-  "transactions: a shared round locks more than it can decide": {
+  "transactions: a shared round takes more keys than it can decide": {
     file: "replication/gate/update_queue.ts",
     original: "keys.length > MAX_SMALL_ROUND_KEYS",
     replacement: "false",
     caughtBy: "transaction-shared-round-of-large-values",
   },
-  "transactions: a refused lock does not wait for a slow competitor": {
-    file: "replication/atomic/transaction/coordinator.ts",
+  "transactions: a refused intent does not wait for a slow competitor": {
+    file: "replication/atomic/transaction/two_phase_commit.ts",
     original: "this.#ballots.recordPrepare();",
     replacement: "",
     caughtBy: "transaction-slow-prepares",
   },
-  "transactions: a wait for a lock is no conflict": {
+  "transactions: a wait for an intent is no conflict": {
     file: "replication/atomic/ballots.ts",
     original: "this.#recordConflict(this.#current);",
     replacement: "",
     caughtBy: "transaction-update-among-transactions",
   },
-  "transactions: the first of many locks is watched as late as the others": {
-    file: "replication/atomic/transaction/lock_watchdog.ts",
+  "transactions: the first of many intents is watched as late as the others": {
+    file: "replication/atomic/transaction/intent_watchdog.ts",
     original: "isFirst || held.size",
     replacement: "held.size",
     caughtBy: "transaction-wide-coordinator-crashes",
@@ -80,7 +80,7 @@ export const PROGRESS_MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "performance.now() >= forcedAt",
     caughtBy: "transaction-large-coordinator-crashes",
   },
-  "transactions: a settler waits for a probe as long as for the lock": {
+  "transactions: a settler waits for a probe as long as for the intent": {
     file: "replication/atomic/transaction/settler.ts",
     original: "Math.min(silenceMs, remainingMs)",
     replacement: "remainingMs",

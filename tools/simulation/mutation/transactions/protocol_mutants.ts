@@ -1,74 +1,74 @@
 import type { Mutant } from "../mutant.ts";
 
-/** Bugs in the steps of a transaction, and in the requests that meet its locks. */
+/** Bugs in the steps of a transaction, and in the requests that meet its intents. */
 export const PROTOCOL_MUTANTS: Readonly<Record<string, Mutant>> = {
   // Pending keys
-  "transactions: a remote read reports no lock": {
+  "transactions: a remote read reports no intent": {
     file: "replication/replica/read.ts",
-    original: "mayBeLocked.length > 0",
+    original: "mayHaveIntents.length > 0",
     replacement: "false",
     caughtBy: "transaction-remote-read",
   },
-  "transactions: a local read reports no lock": {
+  "transactions: a local read reports no intent": {
     file: "replication/replica/local_replica.ts",
     original: "return { pending, record:",
     replacement: "return { record:",
     caughtBy: "transaction-local-read",
   },
-  "transactions: a local read looks for a lock before the entry": {
+  "transactions: a local read looks for an intent before the entry": {
     file: "replication/replica/local_replica.ts",
     original:
-      "const record = cached === undefined ? await map.reader.read(key, form, signal) : cached.record; const pending = locks.mayHave(key)",
+      "const record = cached === undefined ? await map.reader.read(key, form, signal) : cached.record; const pending = intents.mayHave(key)",
     replacement:
-      "const isLocked = locks.mayHave(key); const record = cached === undefined ? await map.reader.read(key, form, signal) : cached.record; const pending = isLocked",
-    caughtBy: "transaction-lock-during-local-read",
+      "const hasIntent = intents.mayHave(key); const record = cached === undefined ? await map.reader.read(key, form, signal) : cached.record; const pending = hasIntent",
+    caughtBy: "transaction-intent-during-local-read",
   },
-  "transactions: a remote read looks for a lock before the entry": {
+  "transactions: a remote read looks for an intent before the entry": {
     file: "replication/replica/read.ts",
     original: "const { keys, headerKeys, lookups } = request;",
     replacement: `const { keys, headerKeys, lookups } = request;
-      const table = context.locks;
+      const table = context.intents;
       const before = new Map(table.held);
       const findPending = table.findPending.bind(table);
       const early = { mayHave: (key) => before.has(key), findPending };
-      context = Object.create(context, { locks: { value: early } });`,
-    caughtBy: "transaction-lock-during-remote-read",
+      context = Object.create(context, { intents: { value: early } });`,
+    caughtBy: "transaction-intent-during-remote-read",
   },
-  "transactions: a remote write looks for a lock before it stores the entry": {
+  "transactions: a remote write looks for an intent before it stores the entry": {
     file: "replication/replica/write.ts",
     original: "const entries = update?.entries ?? [];",
     replacement: `const entries = update?.entries ?? [];
-      const table = context.locks;
+      const table = context.intents;
       const before = new Map(table.held);
       const findPending = table.findPending.bind(table);
       const early = { mayHave: (key) => before.has(key), findPending };
-      context = Object.create(context, { locks: { value: early } });`,
-    caughtBy: "transaction-lock-during-remote-write",
+      context = Object.create(context, { intents: { value: early } });`,
+    caughtBy: "transaction-intent-during-remote-write",
   },
-  "transactions: a local write looks for a lock before it stores the entry": {
+  "transactions: a local write looks for an intent before it stores the entry": {
     file: "replication/replica/local_replica.ts",
     original:
-      'await mergeReplicated(this.#context, [entry], "write"); const { key } = entry; const pending = locks.mayHave(key)',
+      'await mergeReplicated(this.#context, [entry], "write"); const { key } = entry; const pending = intents.mayHave(key)',
     replacement: `const { key } = entry;
-      const isLocked = locks.mayHave(key);
+      const hasIntent = intents.mayHave(key);
       await mergeReplicated(this.#context, [entry], "write");
-      const pending = isLocked`,
-    caughtBy: "transaction-lock-during-local-write",
+      const pending = hasIntent`,
+    caughtBy: "transaction-intent-during-local-write",
   },
-  "transactions: a vote reads the entry before its lock is stored": {
+  "transactions: a vote reads the entry before its intent is stored": {
     file: "replication/replica/acceptor.ts",
     original: "await map.merge(admitted.map(toRegister), mergeOptions);",
     replacement: `const stored = map.merge(admitted.map(toRegister), mergeOptions);
       if (!admitted.some(({ proposal }) => proposal?.lock)) await stored;`,
-    caughtBy: "transaction-write-during-lock",
+    caughtBy: "transaction-write-during-intent",
   },
-  "transactions: a remote write reports no lock": {
+  "transactions: a remote write reports no intent": {
     file: "replication/replica/write.ts",
-    original: "mayBeLocked.length === 0",
+    original: "mayHaveIntents.length === 0",
     replacement: "true",
     caughtBy: "transaction-remote-read-repair",
   },
-  "transactions: a local write reports no lock": {
+  "transactions: a local write reports no intent": {
     file: "replication/replica/local_replica.ts",
     original: "isInSync(partition), pending }",
     replacement: "isInSync(partition) }",
@@ -84,7 +84,7 @@ export const PROTOCOL_MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/coordinator/policy/pending.ts",
     original: "return reachedQuorum &&",
     replacement: 'return responses.some((each) => "record" in each) && reachedQuorum &&',
-    caughtBy: "transaction-write-after-lock",
+    caughtBy: "transaction-write-after-intent",
   },
   "transactions: a read of the old value waits": {
     file: "replication/paxos/transaction.ts",
@@ -95,14 +95,14 @@ export const PROTOCOL_MUTANTS: Readonly<Record<string, Mutant>> = {
   "transactions: a round's write-back does not wait": {
     file: "replication/atomic/proposer.ts",
     original: "this.#replicas.writeBack(partialWrite)",
-    replacement: "this.#replicas.ignoringLocks().writeBack(partialWrite)",
-    caughtBy: "transaction-lock-between-votes",
+    replacement: "this.#replicas.ignoringIntents().writeBack(partialWrite)",
+    caughtBy: "transaction-intent-between-votes",
   },
-  "transactions: a vote misses a lock that arrives meanwhile": {
+  "transactions: a vote misses an intent that arrives meanwhile": {
     file: "replication/replica/acceptor.ts",
-    original: "lockBallots.get(message.key)",
+    original: "intentBallots.get(message.key)",
     replacement: "undefined",
-    caughtBy: "transaction-lock-during-vote",
+    caughtBy: "transaction-intent-during-vote",
   },
   "transactions: a pending key is answered although its transaction cannot end": {
     file: "replication/coordinator/policy/pending.ts",
@@ -110,82 +110,82 @@ export const PROTOCOL_MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "return result;",
     caughtBy: "transaction-full-after-decision",
   },
-  "transactions: the locks from before a start are not loaded": {
-    file: "replication/replica/lock_table.ts",
+  "transactions: the intents from before a start are not loaded": {
+    file: "replication/replica/intent_table.ts",
     original: ".forEach((register) => this.#record(register))",
     replacement: "",
-    caughtBy: "transaction-lock-after-scan",
+    caughtBy: "transaction-intent-after-scan",
   },
-  "transactions: no lock is reported until all are loaded": {
-    file: "replication/replica/lock_table.ts",
+  "transactions: no intent is reported until all are loaded": {
+    file: "replication/replica/intent_table.ts",
     original: ": !isInternalKey(key)",
     replacement: ": false",
-    caughtBy: "transaction-lock-before-scan",
+    caughtBy: "transaction-intent-before-scan",
   },
-  "transactions: the lock table does not follow the store": {
-    file: "replication/replica/lock_table.ts",
+  "transactions: the intent table does not follow the store": {
+    file: "replication/replica/intent_table.ts",
     original: "this.#record(entry);",
     replacement: "",
-    caughtBy: "transaction-lock-on-new-replica",
+    caughtBy: "transaction-intent-on-new-replica",
   },
 
   // The coordinator
-  "transactions: a lock replaces an unfinished proposal": {
-    file: "replication/atomic/transaction/coordinator.ts",
+  "transactions: an intent replaces an unfinished proposal": {
+    file: "replication/atomic/transaction/two_phase_commit.ts",
     original: "if (hasOpenProposal(current))",
     replacement: "if (false)",
     caughtBy: "transaction-unfinished-update",
   },
   "transactions: the base is not written back": {
-    file: "replication/atomic/transaction/coordinator.ts",
-    original: "await this.#ignoringLocks.writeBack(current.partialWrite);",
+    file: "replication/atomic/transaction/two_phase_commit.ts",
+    original: "await this.#ignoringIntents.writeBack(current.partialWrite);",
     replacement: "",
     caughtBy: "transaction-partial-write-at-prepare",
   },
-  "transactions: a vote on a lock shows no entry": {
+  "transactions: a vote on an intent shows no entry": {
     file: "replication/replica/acceptor.ts",
-    original: "if (locked.length > 0)",
+    original: "if (intents.length > 0)",
     replacement: "if (false)",
-    caughtBy: "transaction-write-before-lock",
+    caughtBy: "transaction-write-before-intent",
   },
-  "transactions: an entry that is read under the lock is not written back": {
-    file: "replication/atomic/transaction/coordinator.ts",
-    original: "await this.#ignoringLocks.writeBack(newest);",
+  "transactions: an entry that is read under the intent is not written back": {
+    file: "replication/atomic/transaction/two_phase_commit.ts",
+    original: "await this.#ignoringIntents.writeBack(newest);",
     replacement: "",
-    caughtBy: "transaction-partial-write-at-lock",
+    caughtBy: "transaction-partial-write-at-intent",
   },
-  "transactions: an outbid lock counts": {
-    file: "replication/atomic/transaction/coordinator.ts",
-    original: "this.#poll(prepared.map((each) => lockFor(each, lock)))",
-    replacement: "forEachKey(prepared, (each) => this.#replicas.poll(lockFor(each, lock)))",
-    caughtBy: "transaction-outbid-lock",
+  "transactions: an outbid intent counts": {
+    file: "replication/atomic/transaction/two_phase_commit.ts",
+    original: "this.#poll(prepared.map((each) => intentFor(each, intent)))",
+    replacement: "forEachKey(prepared, (each) => this.#replicas.poll(intentFor(each, intent)))",
+    caughtBy: "transaction-outbid-intent",
   },
   "transactions: a refusal is not decided": {
-    file: "replication/atomic/transaction/coordinator.ts",
+    file: "replication/atomic/transaction/two_phase_commit.ts",
     original: "if (highestStamp(votes) > ballot &&",
     replacement: "if (decision.keys.some(({ entry }) => entry) && highestStamp(votes) > ballot &&",
     caughtBy: "transaction-refusal-after-abort",
   },
   "transactions: an outbid decision counts": {
-    file: "replication/atomic/transaction/coordinator.ts",
+    file: "replication/atomic/transaction/two_phase_commit.ts",
     original: "highestStamp(votes) > ballot",
     replacement: "false",
     caughtBy: "transaction-abort-from-ahead",
   },
   "transactions: an outbid decision counts as aborted": {
-    file: "replication/atomic/transaction/coordinator.ts",
+    file: "replication/atomic/transaction/two_phase_commit.ts",
     original: "&& !(await settler.settle(record, this.#signal))",
     replacement: "",
     caughtBy: "transaction-outbid-decision",
   },
-  "transactions: the keys are unlocked before the commit": {
-    file: "replication/atomic/transaction/coordinator.ts",
+  "transactions: the intents are resolved before the commit": {
+    file: "replication/atomic/transaction/two_phase_commit.ts",
     original: "const acks = await",
-    replacement: "this.#unlock(record, prepared, decision); const acks = await",
+    replacement: "this.#resolveIntents(record, prepared, decision); const acks = await",
     caughtBy: "transaction-slow-commit",
   },
   "transactions: a decision that was sent is reported as not applied": {
-    file: "replication/atomic/transaction/coordinator.ts",
+    file: "replication/atomic/transaction/two_phase_commit.ts",
     original: "this.#ownAttempts.set(ballot, results);",
     replacement: "",
     caughtBy: "transaction-timeout-after-decision",
@@ -197,25 +197,25 @@ export const PROTOCOL_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "transaction-after-degraded-write",
   },
   "transactions: an update that changes nothing is not committed in a shared round": {
-    file: "replication/atomic/transaction/coordinator.ts",
+    file: "replication/atomic/transaction/two_phase_commit.ts",
     original: "|| restated.has(key)",
     replacement: "",
     caughtBy: "transaction-refusal-in-shared-round",
   },
-  "transactions: a lock never asks for more time": {
-    file: "replication/atomic/transaction/coordinator.ts",
+  "transactions: an intent never asks for more time": {
+    file: "replication/atomic/transaction/two_phase_commit.ts",
     original: "this.#abortCount++;",
     replacement: "",
     caughtBy: "transaction-slow-coordinator",
   },
   "transactions: the disks of a key are not checked for space": {
-    file: "replication/atomic/transaction/coordinator.ts",
+    file: "replication/atomic/transaction/two_phase_commit.ts",
     original: "[{ key, votes }, prepared[0]]",
     replacement: "[prepared[0]]",
     caughtBy: "transaction-full-key",
   },
   "transactions: the disks of the record are not checked for space": {
-    file: "replication/atomic/transaction/coordinator.ts",
+    file: "replication/atomic/transaction/two_phase_commit.ts",
     original: "[{ key, votes }, prepared[0]]",
     replacement: "[{ key, votes }]",
     caughtBy: "transaction-full-record",
@@ -232,8 +232,8 @@ export const PROTOCOL_MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "[...error.causes.keys()][0]",
     caughtBy: "transaction-shared-round-with-down-key",
   },
-  "transactions: a large transaction does not lock its contended keys first": {
-    file: "replication/atomic/transaction/coordinator.ts",
+  "transactions: a large transaction does not take its contended keys first": {
+    file: "replication/atomic/transaction/two_phase_commit.ts",
     original: "busyKeys.size === 0",
     replacement: "true",
     caughtBy: "transaction-many-keys-and-a-busy-one",
@@ -251,7 +251,7 @@ export const PROTOCOL_MUTANTS: Readonly<Record<string, Mutant>> = {
       '(found?.record?.value ?? found?.record?.size) === undefined ? "" : found.record.version',
     caughtBy: "transaction-snapshot-of-returning-absence",
   },
-  "transactions: a reading transaction never takes locks": {
+  "transactions: a reading transaction never places intents": {
     file: "replication/atomic/transaction/read_only.ts",
     original: "attempt < MAX_ATTEMPTS",
     replacement: "true",
@@ -278,72 +278,72 @@ export const PROTOCOL_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "transaction-repeat-in-another-order",
   },
 
-  // Rounds that meet a lock
-  "transactions: a round ignores a lock": {
-    file: "replication/atomic/lock_waits.ts",
-    original: "if (lock === undefined)",
+  // Rounds that meet an intent
+  "transactions: a round ignores an intent": {
+    file: "replication/atomic/intent_waits.ts",
+    original: "if (intent === undefined)",
     replacement: "if (true)",
-    caughtBy: "transaction-update-meets-lock",
+    caughtBy: "transaction-update-meets-intent",
   },
   "transactions: a round does not prepare again after settling": {
-    file: "replication/atomic/lock_waits.ts",
-    original: 'this.#endedRecords.add(lock.record); return "prepare-again";',
+    file: "replication/atomic/intent_waits.ts",
+    original: 'this.#endedRecords.add(intent.record); return "prepare-again";',
     replacement: "",
-    caughtBy: "transaction-update-meets-lock",
+    caughtBy: "transaction-update-meets-intent",
   },
-  "transactions: an unlock names no version": {
+  "transactions: a resolution names no version": {
     file: "replication/paxos/transaction.ts",
     original: "(decision?.entry ?? current.entry)?.version",
     replacement: "undefined",
     caughtBy: "transaction-votes-span-commit",
   },
   "transactions: a round drops the receipts of a decision": {
-    file: "replication/atomic/lock_waits.ts",
+    file: "replication/atomic/intent_waits.ts",
     original: "withReceipts(current.receipts, ofKey, versionTime(ballot))",
     replacement: "current.receipts",
     caughtBy: "transaction-repeat-after-lost-write",
   },
-  "transactions: an unlock drops the receipts of its decision": {
-    file: "replication/atomic/transaction/coordinator.ts",
+  "transactions: a resolution drops the receipts of its decision": {
+    file: "replication/atomic/transaction/two_phase_commit.ts",
     original: "byKey.get(each.key)",
     replacement: "byKey.has(each.key) ? { ...byKey.get(each.key), receipts: [] } : undefined",
     caughtBy: "transaction-repeat-after-lost-end",
   },
-  "transactions: a lock drops the key's receipts": {
+  "transactions: an intent drops the key's receipts": {
     file: "replication/paxos/transaction.ts",
-    original: "{ lock, attempts, receipts }",
-    replacement: "{ lock, attempts }",
-    caughtBy: "transaction-receipt-under-lock",
+    original: "{ lock: intent, attempts, receipts }",
+    replacement: "{ lock: intent, attempts }",
+    caughtBy: "transaction-receipt-under-intent",
   },
-  "transactions: an unlock drops the key's receipts": {
+  "transactions: a resolution drops the key's receipts": {
     file: "replication/paxos/transaction.ts",
     original: "withReceipts(current.receipts, decision,",
     replacement: "withReceipts(undefined, decision,",
-    caughtBy: "transaction-receipt-under-unlock",
+    caughtBy: "transaction-receipt-under-resolution",
   },
-  "transactions: a lock drops the key's attempts": {
+  "transactions: an intent drops the key's attempts": {
     file: "replication/paxos/transaction.ts",
-    original: "{ lock, attempts, receipts }",
-    replacement: "{ lock, attempts: [], receipts }",
-    caughtBy: "transaction-attempt-under-lock",
+    original: "{ lock: intent, attempts, receipts }",
+    replacement: "{ lock: intent, attempts: [], receipts }",
+    caughtBy: "transaction-attempt-under-intent",
   },
-  "transactions: an unlock drops the key's attempts": {
+  "transactions: a resolution drops the key's attempts": {
     file: "replication/paxos/transaction.ts",
     original: "attempts: current.attempts",
     replacement: "attempts: []",
-    caughtBy: "transaction-attempt-under-unlock",
+    caughtBy: "transaction-attempt-under-resolution",
   },
-  "transactions: a round that changes nothing leaves the lock": {
+  "transactions: a round that changes nothing leaves the intent": {
     file: "replication/atomic/proposer.ts",
-    original: "current.hasLock &&",
+    original: "current.hasIntent &&",
     replacement: "false &&",
-    caughtBy: "transaction-full-with-lock",
+    caughtBy: "transaction-full-with-intent",
   },
-  "transactions: a wait for a lock times out with a bare error": {
+  "transactions: a wait for an intent times out with a bare error": {
     file: "replication/gate/update_queue.ts",
     original:
       'batch.abort(new DndError("timeout", "Timed out waiting for the transaction on a key"));',
     replacement: "batch.abort();",
-    caughtBy: "transaction-timeout-behind-lock",
+    caughtBy: "transaction-timeout-behind-intent",
   },
 };

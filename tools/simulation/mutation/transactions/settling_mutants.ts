@@ -12,7 +12,7 @@ export const SETTLING_MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/paxos/transaction.ts",
     original: "highest.accepted?.decision",
     replacement: "undefined",
-    caughtBy: "transaction-update-meets-lock",
+    caughtBy: "transaction-update-meets-intent",
   },
   "transactions: an abort needs no Accept": {
     file: "replication/atomic/transaction/settler.ts",
@@ -24,7 +24,7 @@ export const SETTLING_MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/atomic/transaction/settler.ts",
     original: "if (!hasEnded)",
     replacement: "if (false)",
-    caughtBy: "transaction-update-meets-lock",
+    caughtBy: "transaction-update-meets-intent",
   },
   "transactions: a settler commits the tombstone first": {
     file: "replication/atomic/transaction/settler.ts",
@@ -50,14 +50,14 @@ export const SETTLING_MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "false &&",
     caughtBy: "transaction-decision-after-purge",
   },
-  "transactions: an old lock is swept": {
+  "transactions: an old intent is swept": {
     file: "replication/replica/register_expiry.ts",
-    original: "return lock === undefined;",
+    original: "return intent === undefined;",
     replacement: "return true;",
-    caughtBy: "transaction-old-lock",
+    caughtBy: "transaction-old-intent",
   },
-  "transactions: a replica keeps a lock until somebody meets it": {
-    file: "replication/atomic/transaction/lock_watchdog.ts",
+  "transactions: a replica keeps an intent until somebody meets it": {
+    file: "replication/atomic/transaction/intent_watchdog.ts",
     original: "isDue &&",
     replacement: "false &&",
     caughtBy: "transaction-coordinator-dies-6",
@@ -72,25 +72,25 @@ export const SETTLING_MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/paxos/transaction.ts",
     original: "endings.length > 0",
     replacement: "false",
-    caughtBy: "transaction-ended-without-unlock",
+    caughtBy: "transaction-ended-without-resolution",
   },
   "transactions: a coordinator starts again after its decision was swept": {
-    file: "replication/atomic/transaction/coordinator.ts",
+    file: "replication/atomic/transaction/two_phase_commit.ts",
     original: "ownAttempts: this.#ownAttempts",
     replacement: "ownAttempts: new Map()",
     caughtBy: "transaction-pause-over-swept-commit",
   },
-  "transactions: an unlock supersedes later proposals": {
+  "transactions: a resolution supersedes later proposals": {
     file: "replication/paxos/transaction.ts",
     original: "ballot: ballot + ballot",
     replacement: 'ballot: ballot.slice(0, 6).padEnd(ballot.length, "z")',
-    caughtBy: "transaction-late-unlock",
+    caughtBy: "transaction-late-resolution",
   },
   "transactions: a sweep does not settle a record": {
     file: "replication/atomic/register_sweeper.ts",
     original: "return this.#context.settler.settle(ownerOf(key), signal);",
     replacement: "return Promise.resolve();",
-    caughtBy: "transaction-decision-without-locks",
+    caughtBy: "transaction-decision-without-intents",
   },
   "transactions: a quarantine judges a decision by its ballot": {
     file: "replication/paxos/registers.ts",
@@ -122,14 +122,14 @@ export const SETTLING_MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "",
     caughtBy: "transaction-full-before-decision",
   },
-  "transactions: the default level fails if a lock cannot be settled": {
+  "transactions: the default level fails if an intent cannot be settled": {
     file: "replication/coordinator/policy/pending.ts",
     original: "call.compromise !== undefined && isUnavailable",
     replacement: "false",
     caughtBy: "transaction-record-out-of-reach",
   },
   "transactions: a coordinator's error names another key": {
-    file: "replication/atomic/transaction/coordinator.ts",
+    file: "replication/atomic/transaction/two_phase_commit.ts",
     original: ".catch(hideKeys)",
     replacement: "",
     caughtBy: "transaction-unavailable-commit",

@@ -2,7 +2,7 @@ import type { Mutant } from "../mutant.ts";
 
 const RULES = "replication/paxos/shrinking.ts";
 const SHRINKER = "replication/atomic/shrinker.ts";
-const COORDINATOR = "replication/atomic/transaction/coordinator.ts";
+const COORDINATOR = "replication/atomic/transaction/two_phase_commit.ts";
 const JOURNAL = "replication/backup/journal.ts";
 const PIN = "replication/backup/pin.ts";
 

@@ -82,8 +82,8 @@ export const AGING_SCENARIOS: readonly Scenario[] = [
     },
   ),
   transactionScenario(
-    "old-lock",
-    "does not sweep a lock whose record has been out of reach",
+    "old-intent",
+    "does not sweep an intent whose record has been out of reach",
     async (stage, { x, y, coordinator, rival }) => {
       const others = stage.cluster.nodes.filter((node) => node !== rival);
       stage.hold("settle", { from: others });
@@ -132,8 +132,8 @@ export const AGING_SCENARIOS: readonly Scenario[] = [
     ),
   ),
   transactionScenario(
-    "decision-without-locks",
-    "sweeps the record of a transaction whose coordinator has died after its unlocks",
+    "decision-without-intents",
+    "sweeps the record of a transaction whose coordinator has died after its resolutions",
     async (stage, { x, y, coordinator }) => {
       const { network } = stage.cluster;
       network.shouldDrop = (rpc) => stepsOf(rpc).includes("end");

@@ -6,7 +6,7 @@ import type { SimulatedCluster } from "../../cluster/cluster.ts";
 import { tolerateFault } from "../../cluster/errors.ts";
 import { assertBecomesHealthy } from "../../cluster/health.ts";
 import type { SimulatedNode } from "../../cluster/node.ts";
-import { assertNoLocks, assertRegistersDisappear, registersOf } from "../../cluster/registers.ts";
+import { assertNoIntents, assertRegistersDisappear, registersOf } from "../../cluster/registers.ts";
 import { Race } from "../../history/race.ts";
 import { randomClient } from "../../history/repeating_client.ts";
 import { invariant } from "../../invariant_violation.ts";
@@ -47,7 +47,7 @@ export const FAULT_SCENARIOS: readonly Scenario[] = [
   ),
   transactionScenario(
     "full-before-decision",
-    "aborts a transaction whose disks fill before its decision, and so keeps no key locked",
+    "aborts a transaction whose disks fill before its decision, and so leaves no intent",
     async (stage, { x, y, onX, coordinator, rival }) => {
       const release = stage.hold("decide");
       await stage.begin(coordinator, transaction(add(x), add(y)));
@@ -64,10 +64,10 @@ export const FAULT_SCENARIOS: readonly Scenario[] = [
     async (stage, { x, y, onX, coordinator, rival }) => {
       const request = transaction(add(x), add(y));
       await stage.interrupt(coordinator, request, { step: "decide", reaching: [] });
-      const locks = (await registersOf(onX[0])).map(
+      const intents = (await registersOf(onX[0])).map(
         ({ value = new Uint8Array() }) => decode("Proposal", value).lock,
       );
-      const record = locks.find((lock) => lock !== undefined)?.record ?? "";
+      const record = intents.find((intent) => intent !== undefined)?.record ?? "";
 
       const version = nextVersion(Date.now());
       const decisionOf = (entry: Entry) =>
@@ -176,8 +176,8 @@ export const FAULT_SCENARIOS: readonly Scenario[] = [
     },
   ),
   transactionScenario(
-    "full-with-lock",
-    "unlocks a key whose disks are full, after its coordinator has died",
+    "full-with-intent",
+    "resolves the intent on a key whose disks are full, after its coordinator has died",
     async (stage, { x, y, coordinator, rival }) => {
       await stage.expect(rival, transaction(add(x), add(y)), 1, 1);
       setFull(stage.cluster.nodes, true);
@@ -303,7 +303,7 @@ function raceScenario(
       setFull(nodes, false);
       await cluster.startAll();
       await assertBecomesHealthy(nodes);
-      await assertNoLocks(nodes, 5 * SECOND_MS);
+      await assertNoIntents(nodes, 5 * SECOND_MS);
       await race.verify(first);
       await assertRegistersDisappear(cluster);
     },

@@ -13,19 +13,19 @@ import {
   write,
 } from "./stage.ts";
 
-/** Each hides a key's lock from all but one replica, which must report it. */
+/** Each hides a key's intent from all but one replica, which must report it. */
 const PENDING_SCENARIOS = ["remote", "local"].flatMap((where) =>
   ["read", "read-repair"].map((step) =>
     transactionScenario(
       `${where}-${step}`,
-      `finishes a transaction whose lock a ${step} meets on a ${where} replica, before it answers`,
-      async (stage, { x, y, onX: [locked, unlocked, away], coordinator, rival }) => {
-        const reader = where === "local" ? locked : rival;
+      `finishes a transaction whose intent a ${step} meets on a ${where} replica, before it answers`,
+      async (stage, { x, y, onX: [holder, unaware, away], coordinator, rival }) => {
+        const reader = where === "local" ? holder : rival;
         stage.holdAntiEntropy();
-        stage.hold("lock", { to: [unlocked] });
+        stage.hold("intent", { to: [unaware] });
         stage.hold("read", { to: [away] });
         stage.hold("write", { to: [away] });
-        const reaching = step === "read" ? [locked, unlocked] : [unlocked];
+        const reaching = step === "read" ? [holder, unaware] : [unaware];
         await stage.interrupt(coordinator, transaction(add(x), add(y)), {
           step: "write",
           reaching,
@@ -53,7 +53,7 @@ export const ISOLATION_SCENARIOS: readonly Scenario[] = [
   ),
   transactionScenario(
     "old-value",
-    "does not make a read of a locked key wait for the old value",
+    "does not make a read of a key with an intent wait for the old value",
     async (stage, { x, y, coordinator, rival }) => {
       await stage.expect(rival, write(x, 5), 5);
       stage.hold("decide");
@@ -63,7 +63,7 @@ export const ISOLATION_SCENARIOS: readonly Scenario[] = [
     },
   ),
   transactionScenario(
-    "write-after-lock",
+    "write-after-intent",
     "acknowledges a write that a transaction has missed only after that transaction",
     async (stage, { x, y, coordinator, rival }) => {
       stage.hold("write", { from: [coordinator] });
@@ -74,10 +74,10 @@ export const ISOLATION_SCENARIOS: readonly Scenario[] = [
     },
   ),
   transactionScenario(
-    "write-before-lock",
-    "lets a transaction see a write that came between its Prepare and its lock",
+    "write-before-intent",
+    "lets a transaction see a write that came between its Prepare and its intent",
     async (stage, { x, y, coordinator, rival }) => {
-      const release = stage.hold("lock");
+      const release = stage.hold("intent");
       const { outcome } = await stage.begin(coordinator, transaction(read(x), add(y)));
       await stage.expect(rival, write(x, 5), 5);
       await stage.expect(rival, read(y), undefined);
@@ -86,7 +86,7 @@ export const ISOLATION_SCENARIOS: readonly Scenario[] = [
       assertValues(await outcome, [5, 1]);
     },
   ),
-  ...(["prepare", "lock"] as const).map((step) =>
+  ...(["prepare", "intent"] as const).map((step) =>
     transactionScenario(
       `partial-write-at-${step}`,
       `writes back a value that a transaction has found on one replica, in the vote on its ${step}`,
@@ -106,7 +106,7 @@ export const ISOLATION_SCENARIOS: readonly Scenario[] = [
   ),
   transactionScenario(
     "unfinished-update",
-    "finishes an update that was decided and not committed, before it locks the key",
+    "finishes an update that was decided and not committed, before it places its intent",
     async (stage, { x, y, coordinator, rival }) => {
       stage.hold("write", { from: [rival] });
       await stage.begin(rival, add(x));
@@ -116,10 +116,10 @@ export const ISOLATION_SCENARIOS: readonly Scenario[] = [
     },
   ),
   transactionScenario(
-    "outbid-lock",
-    "starts a transaction again if an update has come between its Prepare and its lock",
+    "outbid-intent",
+    "starts a transaction again if an update has come between its Prepare and its intent",
     async (stage, { x, y, coordinator, rival }) => {
-      const release = stage.hold("lock");
+      const release = stage.hold("intent");
       const { outcome } = await stage.begin(coordinator, transaction(add(x), add(y)));
       stage.hold("write", { from: [rival] });
       await stage.begin(rival, add(x));
@@ -130,10 +130,10 @@ export const ISOLATION_SCENARIOS: readonly Scenario[] = [
   ),
   transactionScenario(
     "votes-span-commit",
-    "does not build on votes of which one predates a commit, and the other has only its unlock",
+    "does not build on votes of which one predates a commit, and the other has only its resolution",
     async (stage, { x, y, onX: [early, late, away], coordinator, rival }) => {
       stage.holdAntiEntropy();
-      stage.hold("lock", { to: [early] });
+      stage.hold("intent", { to: [early] });
       stage.hold("write", { from: [coordinator], to: [late] });
       const decide = stage.hold("decide");
       await stage.begin(coordinator, transaction(add(x), add(y)));
@@ -149,10 +149,10 @@ export const ISOLATION_SCENARIOS: readonly Scenario[] = [
   ),
   transactionScenario(
     "refusal-after-abort",
-    "does not refuse a transaction by what it has read under a lock that it has lost",
+    "does not refuse a transaction by what it has read under an intent that it has lost",
     async (stage, { x, y, onY, coordinator, rival }) => {
       const isAbsent = (key: string): Operation => ({ kind: "check", key, ifNoneMatch: "*" });
-      const release = stage.hold("lock", { to: onY });
+      const release = stage.hold("intent", { to: onY });
       await stage.begin(coordinator, transaction(isAbsent(x), isAbsent(y), add(x)));
 
       await stage.expect(rival, write(x, 5), 5);

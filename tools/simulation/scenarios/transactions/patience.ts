@@ -1,7 +1,7 @@
-// Transactions whose locks ask others to wait for longer than a recovery may take.
+// Transactions whose intents ask others to wait for longer than a recovery may take.
 import { ClientRequest } from "@dnd/replication";
 import type { SimulatedNode } from "../../cluster/node.ts";
-import { assertNoLocks } from "../../cluster/registers.ts";
+import { assertNoIntents } from "../../cluster/registers.ts";
 import { invariant } from "../../invariant_violation.ts";
 import { SECOND_MS, sleep } from "../../virtual_time.ts";
 import type { Scenario } from "../scenario.ts";
@@ -23,7 +23,7 @@ import {
 /** Two of these are close to the limit of a transaction. */
 const LARGE_VALUE_BYTES = 7.5 * 2 ** 20;
 
-/** More locks than a replica watches one by one within two seconds. */
+/** More intents than a replica watches one by one within two seconds. */
 const WIDE_KEY_COUNT = 5_000;
 
 const DEATHS: Record<string, (stage: TransactionStage, cast: Cast) => unknown> = {
@@ -46,7 +46,7 @@ export const PATIENCE_SCENARIOS: readonly Scenario[] = [
         await beginSlowly(stage, cast);
 
         await Promise.all([strike(stage, cast), sleep(RECOVERY_MS)]);
-        await assertNoLocks(stage.cluster.nodes, 0);
+        await assertNoIntents(stage.cluster.nodes, 0);
         await stage.expect(rival, transaction(read(x), read(y)), 1, 1);
         resume();
       },
@@ -61,7 +61,7 @@ export const PATIENCE_SCENARIOS: readonly Scenario[] = [
       await sleep(STEP_MS);
 
       coordinator.crash();
-      await assertNoLocks(stage.cluster.nodes, RECOVERY_MS);
+      await assertNoIntents(stage.cluster.nodes, RECOVERY_MS);
     },
   ),
   transactionScenario(
@@ -119,7 +119,7 @@ export const PATIENCE_SCENARIOS: readonly Scenario[] = [
 
       while (status === undefined) {
         const update = rival.replicator.coordinator.execute({ op: "increment", key: "busy" });
-        // The update may time out while the key is locked.
+        // The update may time out while the key has an intent.
         await Promise.allSettled([update, sleep(SETTLE_MS)]);
       }
       invariant(status === "committed", status);
@@ -167,7 +167,7 @@ function putLarge({ replicator }: SimulatedNode, keys: readonly string[]): Promi
   );
 }
 
-/** Starts a transaction whose step 1 takes a second, so that its locks ask for about six. */
+/** Starts a transaction whose step 1 takes a second, so that its intents ask for about six. */
 async function beginSlowly(stage: TransactionStage, { x, y, coordinator }: Cast) {
   const resume = stage.hold("prepare", { from: [coordinator] });
   const begun = await stage.begin(coordinator, transaction(add(x), add(y)), SECOND_MS);

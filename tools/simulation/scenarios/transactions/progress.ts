@@ -13,7 +13,7 @@ import {
   add,
   read,
   SETTLE_MS,
-  type Step,
+  type MessageKind,
   STEP_MS,
   stepsOf,
   transaction,
@@ -39,10 +39,10 @@ export const PROGRESS_SCENARIOS: readonly Scenario[] = [
   ),
   transactionScenario(
     "clean-end",
-    "leaves a settler no work after a transaction, even one whose lock was outbid",
+    "leaves a settler no work after a transaction, even one whose intent was outbid",
     async (stage, { x, y, onY, coordinator, rival }) => {
       const countOf = countMessages(stage.cluster);
-      stage.hold("lock", { to: onY });
+      stage.hold("intent", { to: onY });
       await stage.begin(coordinator, transaction(add(x), add(y)));
       await stage.expect(rival, add(y), 1);
       await stage.finish();
@@ -78,8 +78,8 @@ export const PROGRESS_SCENARIOS: readonly Scenario[] = [
     },
   ),
   {
-    id: "transaction-with-many-abandoned-locks",
-    title: "settles a transaction once on each node, however many keys it has locked",
+    id: "transaction-with-many-abandoned-intents",
+    title: "settles a transaction once on each node, however many intents it has placed",
     size: 4,
     replicationFactor: 3,
     async run(cluster, [coordinator]) {
@@ -114,7 +114,7 @@ export const PROGRESS_SCENARIOS: readonly Scenario[] = [
   ),
   {
     id: "transaction-shared-round-of-large-values",
-    title: "locks only the keys of those transactions that fit into the decision of their round",
+    title: "places intents only for those transactions that fit into the decision of their round",
     size: 2,
     async run(cluster, [coordinator]) {
       const files = keysNamed("file", 2);
@@ -130,12 +130,12 @@ export const PROGRESS_SCENARIOS: readonly Scenario[] = [
           { op: "touch", key: file },
         ]);
       await Promise.all(files.map(touchAndCount));
-      assertAtMost(countOf("lock", files[1]), 1, "locks of the second file were sent");
+      assertAtMost(countOf("intent", files[1]), 1, "intents of the second file were sent");
     },
   },
   transactionScenario(
     "slow-prepares",
-    "finishes competing transactions whose Prepares take far longer than their locks",
+    "finishes competing transactions whose Prepares take far longer than their intents",
     async (stage, { x, y, coordinator, rival }) => {
       stage.cluster.network.responseDelayMs = (rpc) =>
         stepsOf(rpc).includes("prepare") ? 1.5 * SECOND_MS : 0;
@@ -152,9 +152,9 @@ export const PROGRESS_SCENARIOS: readonly Scenario[] = [
   ),
   transactionScenario(
     "update-among-transactions",
-    "decides an update of a key that the transactions of another node keep locked",
+    "decides an update of a key that the transactions of another node keep taking",
     async (stage, { x, y, coordinator, rival }) => {
-      // The rival learns that a transaction has ended only once the next one has its locks.
+      // The rival learns that a transaction has ended only once the next one has its intents.
       const { network } = stage.cluster;
       network.serviceDelayMs = (rpc) => (stepsOf(rpc).includes("decide") ? STEP_MS : 0);
       network.responseDelayMs = ({ name }) => (name === "Read" ? STEP_MS / 3 : 0);
@@ -191,8 +191,8 @@ function addToAll({ replicator }: SimulatedNode, keys: readonly string[]): Promi
 }
 
 /** Returns a function that counts the answered Paxos messages of a step, by default on all keys. */
-function countMessages({ network }: SimulatedCluster): (step: Step, key?: string) => number {
-  const seen: { step: Step | undefined; key: string }[] = [];
+function countMessages({ network }: SimulatedCluster): (step: MessageKind, key?: string) => number {
+  const seen: { step: MessageKind | undefined; key: string }[] = [];
   network.onResponse = (rpc) => {
     if (rpc.name === "Paxos") {
       const steps = stepsOf(rpc);

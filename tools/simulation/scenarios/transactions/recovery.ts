@@ -1,11 +1,11 @@
-// Transactions that crashes interrupt, and locks that outlive a process or move to other nodes.
+// Transactions that crashes interrupt, and intents that outlive a process or move to other nodes.
 import { decode, encode } from "@dnd/protocol";
 import type { SimulatedCluster } from "../../cluster/cluster.ts";
 import { assertBecomesHealthy } from "../../cluster/health.ts";
 import type { SimulatedNode } from "../../cluster/node.ts";
 import {
   assertFitForClients,
-  assertNoLocks,
+  assertNoIntents,
   assertRegistersDisappear,
 } from "../../cluster/registers.ts";
 import { Watcher } from "../../cluster/watcher.ts";
@@ -26,9 +26,9 @@ import {
 /** How long nodes may take after a start until they serve requests. */
 const START_MS = 5 * SECOND_MS;
 
-const LOCK_ON_NEW_REPLICA: Scenario = {
-  id: "transaction-lock-on-new-replica",
-  title: "reports a lock that a new replica has got with its partitions",
+const INTENT_ON_NEW_REPLICA: Scenario = {
+  id: "transaction-intent-on-new-replica",
+  title: "reports an intent that a new replica has got with its partitions",
   size: 3,
   async run(cluster, [coordinator, other]) {
     const stage = new TransactionStage(cluster, ["x", "y"]);
@@ -61,7 +61,7 @@ export const RECOVERY_SCENARIOS: readonly Scenario[] = [
         coordinator.crash();
         await sleep(RECOVERY_MS - SETTLE_MS);
 
-        await assertNoLocks(cluster.nodes, 0);
+        await assertNoIntents(cluster.nodes, 0);
         const listed = await assertListedWhole(observer, keys);
         const watched = keys.filter((key) => watcher.changes.some((each) => each.key === key));
         invariant(String(watched) === String(listed), `A watch has [${watched}] of [${listed}]`);
@@ -79,15 +79,15 @@ export const RECOVERY_SCENARIOS: readonly Scenario[] = [
         cluster.nodes.forEach((node) => node.crash());
         await cluster.startAll();
 
-        await assertNoLocks(cluster.nodes, START_MS);
+        await assertNoIntents(cluster.nodes, START_MS);
         await assertListedWhole(observer, keys);
       });
     },
   },
   ...["before", "after"].map((moment) =>
     transactionScenario(
-      `lock-${moment}-scan`,
-      `reports a lock from before a crash, ${moment} the replica has scanned its registers`,
+      `intent-${moment}-scan`,
+      `reports an intent from before a crash, ${moment} the replica has scanned its registers`,
       async (stage, { x, y, onX, coordinator }) => {
         const [replica] = onX;
         stage.hold("settle");
@@ -106,11 +106,11 @@ export const RECOVERY_SCENARIOS: readonly Scenario[] = [
       },
     ),
   ),
-  LOCK_ON_NEW_REPLICA,
-  withFiles(LOCK_ON_NEW_REPLICA),
+  INTENT_ON_NEW_REPLICA,
+  withFiles(INTENT_ON_NEW_REPLICA),
   transactionScenario(
     "during-rebalancing",
-    "keeps a decision and its locks while all their replicas leave",
+    "keeps a decision and its intents while all their replicas leave",
     async (stage, { x, y, onX, onY, coordinator, rival }) => {
       const { cluster } = stage;
       const resume = stage.hold("settle");
@@ -181,5 +181,5 @@ async function assertListedWhole(
 async function assertPending({ id, replicator }: SimulatedNode, key: string): Promise<void> {
   const response = await replicator.handleRpc("Read", encode("ReadRequest", { keys: [key] }));
   const { pending } = decode("ReadResponse", response);
-  invariant(pending.length > 0, `${id} does not report the lock of "${key}"`);
+  invariant(pending.length > 0, `${id} does not report the intent of "${key}"`);
 }

@@ -24,7 +24,7 @@ import {
 
 export const SETTLING_SCENARIOS: readonly Scenario[] = [
   transactionScenario(
-    "update-meets-lock",
+    "update-meets-intent",
     "builds an update on a transaction that was decided and not committed",
     async (stage, { x, y, coordinator, rival }) => {
       await stage.interrupt(coordinator, transaction(add(x), add(y)), {
@@ -46,7 +46,7 @@ export const SETTLING_SCENARIOS: readonly Scenario[] = [
       const release = stage.hold("decide", { from: [coordinator] });
       const { outcome } = await stage.begin(coordinator, transaction(add(x), add(y)), SETTLE_MS);
 
-      // The write waits for the lock without a ballot of its own.
+      // The write waits for the intent without a ballot of its own.
       await stage.expect(rival, { kind: "write", key: x, value: 5 }, 5);
       await stage.expect(rival, read(y), undefined);
       release();
@@ -107,8 +107,8 @@ export const SETTLING_SCENARIOS: readonly Scenario[] = [
     },
   ),
   transactionScenario(
-    "timeout-behind-lock",
-    "tells the members of a round that has timed out behind a lock that they were not applied",
+    "timeout-behind-intent",
+    "tells the members of a round that has timed out behind an intent that they were not applied",
     async (stage, { x, y, coordinator, rival }) => {
       stage.hold("settle");
       await stage.interrupt(coordinator, transaction(add(x), add(y)), {
@@ -119,15 +119,15 @@ export const SETTLING_SCENARIOS: readonly Scenario[] = [
       const calls = [STEP_MS, SETTLE_MS].map((timeoutMs) => stage.call(rival, add(x), timeoutMs));
       for (const result of await Promise.allSettled(calls)) {
         const status = result.status === "fulfilled" ? result.value.status : String(result.reason);
-        invariant(status === "not-applied", `An update behind a lock has ended as ${status}`);
+        invariant(status === "not-applied", `An update behind an intent has ended as ${status}`);
       }
     },
   ),
   transactionScenario(
-    "ended-without-unlock",
-    "replaces the lock of a transaction that has ended, although its other key is unavailable",
+    "ended-without-resolution",
+    "replaces the intent of a transaction that has ended, although its other key is unavailable",
     async (stage, { x, y, onY, coordinator, rival }) => {
-      stage.hold("unlock", { from: [coordinator] });
+      stage.hold("resolution", { from: [coordinator] });
       await stage.expect(coordinator, transaction(add(x), add(y)), 1, 1);
       await sleep(STEP_MS);
       const resume = stage.hold("write", { to: onY });
@@ -137,14 +137,14 @@ export const SETTLING_SCENARIOS: readonly Scenario[] = [
     },
   ),
   transactionScenario(
-    "late-unlock",
-    "keeps a proposal that has replaced a lock, when the unlock arrives after it",
+    "late-resolution",
+    "keeps a proposal that has replaced an intent, when the resolution arrives after it",
     async (stage, { x, y, coordinator, rival }) => {
-      const unlock = stage.hold("unlock", { from: [coordinator] });
+      const resolution = stage.hold("resolution", { from: [coordinator] });
       await stage.expect(coordinator, transaction(add(x), add(y)), 1, 1);
       stage.hold("write", { from: [rival] });
       await stage.begin(rival, add(x), SETTLE_MS);
-      unlock();
+      resolution();
       await sleep(STEP_MS);
 
       await stage.expect(coordinator, add(x), 3);
@@ -178,7 +178,7 @@ export const SETTLING_SCENARIOS: readonly Scenario[] = [
       invariant(status === "ok", `The slow transaction is ${status}`);
     },
   ),
-  ...(["write", "unlock", "end"] as const).map((step) =>
+  ...(["write", "resolution", "end"] as const).map((step) =>
     transactionScenario(
       `repeat-after-lost-${step}`,
       `recognizes the repeat of a transaction whose ${step} was lost, after another update`,
@@ -213,8 +213,8 @@ export const SETTLING_SCENARIOS: readonly Scenario[] = [
   ),
   ...(["decide", "end"] as const).map((step) =>
     transactionScenario(
-      `receipt-under-${step === "decide" ? "lock" : "unlock"}`,
-      `keeps the receipts of a key that a transaction has locked, and whose ${step} was lost`,
+      `receipt-under-${step === "decide" ? "intent" : "resolution"}`,
+      `keeps the receipts of a key that has had an intent, and whose ${step} was lost`,
       async (stage, { coordinator, rival }) => {
         const send = sender(transaction(add("first")));
         await send(rival);
@@ -229,7 +229,7 @@ export const SETTLING_SCENARIOS: readonly Scenario[] = [
   ),
   ...(["decide", "end"] as const).map((step) =>
     transactionScenario(
-      `attempt-under-${step === "decide" ? "lock" : "unlock"}`,
+      `attempt-under-${step === "decide" ? "intent" : "resolution"}`,
       `applies an update once that a transaction has finished, and whose ${step} was then lost`,
       async (stage, { x, y, onX: [, second, third], coordinator, rival }) => {
         stage.holdAntiEntropy();

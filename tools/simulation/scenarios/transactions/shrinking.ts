@@ -35,7 +35,7 @@ export const SHRINKING_SCENARIOS: readonly Scenario[] = [
     "undoes nothing when a replica returns that has missed the end of a transaction",
     async (stage, [node, peer, absent]) => {
       const to = [absent];
-      const releases = (["write", "unlock", "end"] as const).map((step) =>
+      const releases = (["write", "resolution", "end"] as const).map((step) =>
         stage.hold(step, { to }),
       );
       await transact(node, LARGE);
@@ -84,11 +84,11 @@ export const SHRINKING_SCENARIOS: readonly Scenario[] = [
   ),
   shrinking(
     "receipts",
-    "recognizes a repeat by a record that has shrunk, if the unlocks were lost",
+    "recognizes a repeat by a record that has shrunk, if the resolutions were lost",
     async (stage, [node, peer]) => {
       const idempotencyKey = idempotencyKeyAt(Date.now());
       stage.holdAntiEntropy();
-      stage.hold("unlock", { from: [node] });
+      stage.hold("resolution", { from: [node] });
       await transact(node, LARGE, idempotencyKey);
       await assertRegistersShrink(stage.cluster.nodes);
       node.crash();

@@ -3,7 +3,7 @@ import { decode, isInternalKey, isRecordKey, type PaxosMessage } from "@dnd/prot
 import type { SimulatedCluster } from "../../cluster/cluster.ts";
 import type { Rpc } from "../../cluster/network.ts";
 import type { SimulatedNode } from "../../cluster/node.ts";
-import { assertNoLocks } from "../../cluster/registers.ts";
+import { assertNoIntents } from "../../cluster/registers.ts";
 import { History } from "../../history/history.ts";
 import type { Outcome, Transaction } from "../../history/linearizability.ts";
 import type { Operation } from "../../history/specification.ts";
@@ -12,10 +12,12 @@ import { endSimulation, SECOND_MS, sleep } from "../../virtual_time.ts";
 import { rankNodes } from "../fixtures.ts";
 import type { Scenario } from "../scenario.ts";
 
-/** Long enough for a request to get as far as it can, and shorter than the patience of a lock. */
+/**
+ * Long enough for a request to get as far as it can, and shorter than the patience of an intent.
+ */
 export const STEP_MS = 60;
 
-/** Long enough for a request to settle a lock, and shorter than its replicas wait to do that. */
+/** Long enough for a request to settle an intent, and shorter than its replicas wait to do that. */
 export const SETTLE_MS = 300;
 
 /** How soon a transaction is whole after its coordinator has died. */
@@ -25,15 +27,15 @@ export const RECOVERY_MS: number = 2 * SECOND_MS;
  * The kinds of messages. On a key, an `accept` is that of an update. On a record, `settle` is a
  * Prepare, `decide` an Accept, and `end` the tombstone. On either, `shrink` replaces a proposal.
  */
-export type Step =
+export type MessageKind =
   | "read"
   | "prepare"
   | "accept"
-  | "lock"
+  | "intent"
   | "settle"
   | "decide"
   | "write"
-  | "unlock"
+  | "resolution"
   | "end"
   | "shrink";
 
@@ -67,7 +69,7 @@ export function transaction(...operations: Operation[]): Transaction {
 
 /**
  * Defines a scenario about two keys. Their history must be linearizable, and once all messages pass
- * again, their locks must disappear.
+ * again, their intents must disappear.
  */
 export function transactionScenario(
   id: string,
@@ -108,7 +110,7 @@ export class TransactionStage extends History {
    * @param route the senders and the receivers. Default: all nodes.
    */
   hold(
-    step: Step,
+    step: MessageKind,
     { from, to }: { from?: readonly SimulatedNode[]; to?: readonly SimulatedNode[] } = {},
   ): () => void {
     const isAmong = (nodes: readonly SimulatedNode[] | undefined, id: string) =>
@@ -141,7 +143,7 @@ export class TransactionStage extends History {
   async interrupt(
     node: SimulatedNode,
     request: Operation | Transaction,
-    { step, reaching }: { step: Step; reaching: readonly SimulatedNode[] },
+    { step, reaching }: { step: MessageKind; reaching: readonly SimulatedNode[] },
   ): Promise<void> {
     const to = this.cluster.nodes.filter((other) => !reaching.includes(other));
     const release = this.hold(step, { from: [node], to });
@@ -160,11 +162,11 @@ export class TransactionStage extends History {
     assertValues(await this.call(node, request), values);
   }
 
-  /** Lets all messages pass, waits for the requests, and checks that no lock remains. */
+  /** Lets all messages pass, waits for the requests, and checks that no intent remains. */
   async finish(timeoutMs: number = RECOVERY_MS): Promise<void> {
     this.#releases.splice(0).forEach((release) => release());
     await Promise.all(this.#begun);
-    await assertNoLocks(this.cluster.nodes, timeoutMs);
+    await assertNoIntents(this.cluster.nodes, timeoutMs);
   }
 
   #hold(matches: (rpc: Rpc) => boolean): () => void {
@@ -214,7 +216,7 @@ function castOf(cluster: SimulatedCluster): Cast {
 }
 
 /** An RPC may carry the messages of several requests. */
-export function stepsOf({ name, body }: Rpc): Step[] {
+export function stepsOf({ name, body }: Rpc): MessageKind[] {
   switch (name) {
     case "Read":
       return ["read"];
@@ -231,7 +233,7 @@ export function stepsOf({ name, body }: Rpc): Step[] {
   }
 }
 
-function stepOfMessage({ key, proposal }: PaxosMessage): Step {
+function stepOfMessage({ key, proposal }: PaxosMessage): MessageKind {
   if (isRecordKey(key)) {
     return proposal === undefined ? "settle" : "decide";
   }
@@ -241,5 +243,5 @@ function stepOfMessage({ key, proposal }: PaxosMessage): Step {
   if (proposal.entry !== undefined) {
     return "accept";
   }
-  return proposal.lock === undefined ? "unlock" : "lock";
+  return proposal.lock === undefined ? "resolution" : "intent";
 }

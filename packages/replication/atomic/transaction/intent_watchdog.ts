@@ -1,4 +1,4 @@
-// Replaces the locks that this replica has had for too long, so that a transaction whose
+// Replaces the intents that this replica has had for too long, so that a transaction whose
 // coordinator has died becomes whole even if nobody asks for its keys. Lists and watches never do.
 import {
   clearInterval,
@@ -12,7 +12,7 @@ import {
 import { partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../../context.ts";
 import { Strict } from "../../coordinator/policy/strict.ts";
-import type { HeldLock } from "../../replica/lock_table.ts";
+import type { HeldIntent } from "../../replica/intent_table.ts";
 import { Proposer } from "../proposer.ts";
 import { proposerNodeOf } from "../proposer_node.ts";
 
@@ -20,16 +20,17 @@ const CHECK_INTERVAL_MS = 200;
 const LOAD_RETRY_DELAY_MS = 5_000;
 
 /**
- * A transaction whose coordinator is alive needs a few round trips, or else says so in its locks.
+ * A transaction whose coordinator is alive needs a few round trips, or else says so in its intents.
  */
-const MAX_LOCK_AGE_MS = 1_000;
+const MAX_INTENT_AGE_MS = 1_000;
 
 /**
  * Watching thousands of keys would slow their transaction down, and one is enough to make it whole.
- * With more locks than this, the others wait for its end, and then for the time of their unlocks.
+ * With more intents than this, the others wait for its end, and then for the time of their
+ * resolutions.
  */
-const MAX_WATCHED_LOCKS = 2_000;
-const UNLOCK_MS = 0.5;
+const MAX_WATCHED_INTENTS = 2_000;
+const RESOLUTION_MS = 0.5;
 
 /**
  * Each replica of a key waits this much longer than the previous one, so that few rounds compete.
@@ -41,13 +42,13 @@ const ROUND_TIMEOUT_MS = 30_000;
 /** Limits the rounds, which must leave the node to its clients. Ending a transaction needs none. */
 const CONCURRENCY = 32;
 
-export class LockWatchdog {
+export class IntentWatchdog {
   readonly #context: NodeContext;
   readonly #shutdown = new AbortController();
   readonly #slots = new Semaphore(CONCURRENCY);
   /** When each key may be tried again, by the monotonic clock. `Infinity` during an attempt. */
   readonly #retryAt = new Map<string, number>();
-  /** When each transaction that still has locks here was first seen to have ended. */
+  /** When each transaction that still has intents here was first seen to have ended. */
   readonly #endedAt = new Map<string, number>();
   readonly #timer = setInterval(() => this.#check(), CHECK_INTERVAL_MS).unref();
 
@@ -62,10 +63,10 @@ export class LockWatchdog {
   }
 
   async #load(): Promise<void> {
-    const { locks, events } = this.#context;
+    const { intents, events } = this.#context;
     const { signal } = this.#shutdown;
-    while (!locks.isLoaded && !signal.aborted) {
-      await locks.load(signal).catch(async (error: Error) => {
+    while (!intents.isLoaded && !signal.aborted) {
+      await intents.load(signal).catch(async (error: Error) => {
         if (!signal.aborted) {
           events.emit("syncFailure", { error });
           await sleepInBackground(LOAD_RETRY_DELAY_MS);
@@ -89,7 +90,7 @@ export class LockWatchdog {
 
     for (const [key, held] of this.#findWatched(now)) {
       const rank = placement.routingTable.replicasOf(partitionOf(key)).indexOf(placement.self.id);
-      const isDue = now - held.since >= MAX_LOCK_AGE_MS + Math.max(rank, 0) * STAGGER_MS;
+      const isDue = now - held.since >= MAX_INTENT_AGE_MS + Math.max(rank, 0) * STAGGER_MS;
       if (isDue && !this.#retryAt.has(key)) {
         this.#retryAt.set(key, Infinity);
         const replace = () =>
@@ -99,22 +100,24 @@ export class LockWatchdog {
           });
         void quarantine
           .guard(replace)
-          // Ignoring a failure is safe: the lock stays, its age shows, and it is tried again.
+          // Ignoring a failure is safe: the intent stays, its age shows, and it is tried again.
           .catch(() => undefined)
-          .then(() => this.#retryAt.set(key, performance.now() + MAX_LOCK_AGE_MS / 2));
+          .then(() => this.#retryAt.set(key, performance.now() + MAX_INTENT_AGE_MS / 2));
       }
     }
   }
 
-  /** Returns the first lock of each transaction, and the others unless it is too early for them. */
-  #findWatched(now: number): [key: string, held: HeldLock][] {
-    const { held } = this.#context.locks;
+  /**
+   * Returns the first intent of each transaction, and the others unless it is too early for them.
+   */
+  #findWatched(now: number): [key: string, held: HeldIntent][] {
+    const { held } = this.#context.intents;
     const records = new Set<string>();
-    const watched = [...held].filter(([, { lock }]) => {
-      const isFirst = !records.has(lock.record);
-      records.add(lock.record);
-      const unlockedAt = (this.#endedAt.get(lock.record) ?? Infinity) + held.size * UNLOCK_MS;
-      return isFirst || held.size <= MAX_WATCHED_LOCKS || now >= unlockedAt;
+    const watched = [...held].filter(([, { intent }]) => {
+      const isFirst = !records.has(intent.record);
+      records.add(intent.record);
+      const resolvedAt = (this.#endedAt.get(intent.record) ?? Infinity) + held.size * RESOLUTION_MS;
+      return isFirst || held.size <= MAX_WATCHED_INTENTS || now >= resolvedAt;
     });
 
     for (const record of this.#endedAt.keys()) {
@@ -128,24 +131,25 @@ export class LockWatchdog {
   /** @param isReplica false if this node only hands the register off, and has no vote on it */
   async #replace(
     key: string,
-    held: HeldLock,
+    held: HeldIntent,
     isReplica: boolean,
     signal: AbortSignal,
   ): Promise<void> {
     const context = this.#context;
-    const { locks, settler } = context;
-    await locks.verify(key);
-    // Wait before the Prepare, which would disturb a slow coordinator that is still locking.
-    if (locks.held.get(key) === held) {
-      await settler.awaitEnd(held.lock, signal);
-      const { record } = held.lock;
+    const { intents, settler } = context;
+    await intents.verify(key);
+    // Wait before the Prepare, which would disturb a slow coordinator that is still placing its
+    // intents.
+    if (intents.held.get(key) === held) {
+      await settler.awaitEnd(held.intent, signal);
+      const { record } = held.intent;
       this.#endedAt.set(record, this.#endedAt.get(record) ?? performance.now());
     }
 
     // Take the keys in a random order. The replicas would otherwise compete for each of them.
     await sleep(Math.random() * STAGGER_MS, signal);
     const runRound = async () => {
-      if (locks.held.get(key) === held && isReplica) {
+      if (intents.held.get(key) === held && isReplica) {
         const replicas = new Strict(context, { level: "quorum", signal, awaitsOwnVote: true });
         await new Proposer(proposerNodeOf(context), replicas, key, [], { signal }).decide();
       }

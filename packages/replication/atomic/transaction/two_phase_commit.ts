@@ -5,7 +5,7 @@ import { performance } from "@dnd/async";
 import {
   type Decision,
   type Entry,
-  type Lock,
+  type Intent,
   partitionOf,
   type PaxosMessage,
   recordKey,
@@ -20,14 +20,14 @@ import { Receipts } from "../../paxos/receipts.ts";
 import {
   encodeDecision,
   entriesOf,
-  lockFor,
+  intentFor,
   MAX_DECISION_BYTES,
   MAX_DECISION_KEYS,
   outcomeFor,
   patienceFor,
   type PreparedKey,
   receiptsOf,
-  unlockFor,
+  resolutionFor,
 } from "../../paxos/transaction.ts";
 import {
   type Decided,
@@ -40,7 +40,7 @@ import {
   type Results,
 } from "../evaluate.ts";
 import { type CommandResult, KeyState } from "../key_state.ts";
-import { LockWaits } from "../lock_waits.ts";
+import { IntentWaits } from "../intent_waits.ts";
 import { Proposer, type ProposerNode, type ProposerOptions } from "../proposer.ts";
 import { decidedBytesOf, decisionTooLargeError, MAX_TRANSACTION_BYTES } from "./evaluate_steps.ts";
 import { CHUNK_KEYS, mapInChunks } from "./in_chunks.ts";
@@ -70,16 +70,16 @@ interface Evaluation {
 }
 
 /** Applies commands to their keys, in order and atomically. The counterpart of a `Proposer`. */
-export class TransactionCoordinator {
+export class TwoPhaseCommit {
   readonly #node: ProposerNode;
   readonly #replicas: StrictReplicas;
-  /** Steps 1, 2 and 5 must not wait for locks, which may be this transaction's own. */
-  readonly #ignoringLocks: StrictReplicas;
+  /** Steps 1, 2 and 5 must not wait for intents, which may be this transaction's own. */
+  readonly #ignoringIntents: StrictReplicas;
   readonly #keys: readonly string[];
   readonly #commands: readonly PendingUpdate[];
   readonly #signal: AbortSignal;
   readonly #ballots: KeyBallots;
-  readonly #lockWaits: LockWaits;
+  readonly #intentWaits: IntentWaits;
   /**
    * The results of the attempt that has sent its decision, by its ballot, until the next begins.
    */
@@ -94,16 +94,16 @@ export class TransactionCoordinator {
     node: ProposerNode,
     replicas: StrictReplicas,
     commands: readonly PendingUpdate[],
-    { signal, onRetry, onLockWait }: ProposerOptions,
+    { signal, onRetry, onIntentWait }: ProposerOptions,
   ) {
     this.#node = node;
     this.#replicas = replicas;
-    this.#ignoringLocks = replicas.ignoringLocks();
+    this.#ignoringIntents = replicas.ignoringIntents();
     this.#keys = [...new Set(commands.flatMap(({ request }) => keysOf(request)))];
     this.#commands = commands;
     this.#signal = signal;
     this.#ballots = new KeyBallots(node.clock, signal, onRetry);
-    this.#lockWaits = new LockWaits(node.settler, signal, onLockWait);
+    this.#intentWaits = new IntentWaits(node.settler, signal, onIntentWait);
   }
 
   /** Whether a command may take effect although its caller gets an error now. */
@@ -157,12 +157,12 @@ export class TransactionCoordinator {
     });
 
     return settler.run(record, () =>
-      this.#lockAndCommit(ballot, prepared, laterKeys, { record, ...patience }),
+      this.#placeAndCommit(ballot, prepared, laterKeys, { record, ...patience }),
     );
   }
 
   /**
-   * Returns the keys with which steps 1 and 2 begin, and those that follow once these are locked.
+   * Returns the keys with which steps 1 and 2 begin, and those that follow once these have intents.
    * For thousands of keys, the steps take longer than any reservation lasts, so the updates of a
    * single busy key would outbid every attempt. The few busy keys therefore go first.
    */
@@ -183,30 +183,33 @@ export class TransactionCoordinator {
     }
   }
 
-  async #lockAndCommit(
+  async #placeAndCommit(
     ballot: string,
     prepared: readonly VotedKey[],
     laterKeys: readonly string[],
-    lock: Omit<Lock, "base">,
+    intent: Omit<Intent, "base">,
   ): Promise<Decided | "restart"> {
     const { settler, shrinker } = this.#node;
-    const { record } = lock;
+    const { record } = intent;
 
-    // 2. Lock, and 3. evaluate. Do not await anything between that and the decision. A command
+    // 2. Place the intents, and 3. evaluate. Do not await anything between that and the decision. A
+    //    command
     // could time out meanwhile and be reported as `not-applied`, although it will be decided.
     let evaluation: Evaluation | undefined;
     try {
-      let locked = await this.#lock(prepared, lock);
-      if (locked !== "outbid" && laterKeys.length > 0) {
+      let placed = await this.#placeIntents(prepared, intent);
+      if (placed !== "outbid" && laterKeys.length > 0) {
         const later = await this.#prepare(laterKeys);
         prepared = Array.isArray(later) ? [...prepared, ...later] : prepared;
-        const lockedLater = Array.isArray(later) ? await this.#lock(later, lock) : "outbid";
-        locked = lockedLater === "outbid" ? lockedLater : [...locked, ...lockedLater];
+        const placedLater = Array.isArray(later)
+          ? await this.#placeIntents(later, intent)
+          : "outbid";
+        placed = placedLater === "outbid" ? placedLater : [...placed, ...placedLater];
       }
-      evaluation = locked === "outbid" ? undefined : this.#evaluateWhatFits(prepared, locked);
+      evaluation = placed === "outbid" ? undefined : this.#evaluateWhatFits(prepared, placed);
     } finally {
       if (evaluation === undefined) {
-        this.#unlock(record, prepared, undefined);
+        this.#resolveIntents(record, prepared, undefined);
       }
     }
     if (evaluation === undefined) {
@@ -214,22 +217,22 @@ export class TransactionCoordinator {
       return "restart";
     }
 
-    // 4. Decide. From here on, a failure leaves the locks to whoever settles the transaction.
+    // 4. Decide. From here on, a failure leaves the intents to whoever settles the transaction.
     const { decision, encoded, results, committed } = evaluation;
     this.#ownAttempts.set(ballot, results);
     const votes = await this.#replicas.poll(outcomeFor(record, ballot, encoded));
     if (highestStamp(votes) > ballot && !(await settler.settle(record, this.#signal))) {
-      this.#unlock(record, prepared, undefined);
+      this.#resolveIntents(record, prepared, undefined);
       this.#abortCount++;
       await this.#ballots.backOff();
       return "restart";
     }
 
-    // 5. Commit, and 6. unlock.
+    // 5. Commit, and 6. resolve the intents.
     const acks = await mapInChunks(entriesOf(decision), (chunk) =>
-      this.#ignoringLocks.store(chunk),
+      this.#ignoringIntents.store(chunk),
     );
-    this.#unlock(record, prepared, decision);
+    this.#resolveIntents(record, prepared, decision);
     shrinker.shrinkRecord({ record, ballot, receipts: receiptsOf(decision) }, encoded.length);
     const acked = acks.length === 0 ? 0 : Math.min(...acks.map((each) => each.acked));
     return { committed, results, acked, contendedKeys: this.#ballots.contendedKeys };
@@ -246,7 +249,7 @@ export class TransactionCoordinator {
     const times = this.#node.times();
     const prepared = await forEachKey(messages, async ({ key, ballot }, position) => {
       const own = votes[position] as Vote[];
-      const current = await this.#lockWaits.resolve(key, ballot, findCurrentState(own, times));
+      const current = await this.#intentWaits.findBase(key, ballot, findCurrentState(own, times));
       if (current === "prepare-again") {
         return "restart";
       }
@@ -256,7 +259,7 @@ export class TransactionCoordinator {
         return "restart";
       }
       if (current.partialWrite !== undefined) {
-        await this.#ignoringLocks.writeBack(current.partialWrite);
+        await this.#ignoringIntents.writeBack(current.partialWrite);
       }
       return { key, ballot, current, votes: own };
     });
@@ -270,12 +273,12 @@ export class TransactionCoordinator {
     return prepared as VotedKey[];
   }
 
-  /** Step 2. Returns the entry of each key under its lock, which is on a majority. */
-  async #lock(
+  /** Step 2. Returns the entry of each key under its intent, which is on a majority. */
+  async #placeIntents(
     prepared: readonly PreparedKey[],
-    lock: Omit<Lock, "base">,
+    intent: Omit<Intent, "base">,
   ): Promise<(Entry | undefined)[] | "outbid"> {
-    const votes = await this.#poll(prepared.map((each) => lockFor(each, lock)));
+    const votes = await this.#poll(prepared.map((each) => intentFor(each, intent)));
     if (votes === "outbid") {
       return "outbid";
     }
@@ -286,7 +289,7 @@ export class TransactionCoordinator {
         current.entry,
       );
       if (newest !== undefined && newest !== current.entry) {
-        await this.#ignoringLocks.writeBack(newest);
+        await this.#ignoringIntents.writeBack(newest);
       }
       return newest;
     });
@@ -379,11 +382,17 @@ export class TransactionCoordinator {
   }
 
   /** Step 6. */
-  #unlock(record: string, prepared: readonly PreparedKey[], decision: Decision | undefined): void {
+  #resolveIntents(
+    record: string,
+    prepared: readonly PreparedKey[],
+    decision: Decision | undefined,
+  ): void {
     const { settler, maxReceipts } = this.#node;
     const byKey = new Map(decision?.keys.map((each) => [each.key, each]));
-    const unlocks = prepared.map((each) => unlockFor(each, byKey.get(each.key), maxReceipts));
-    settler.release(record, unlocks);
+    const resolutions = prepared.map((each) =>
+      resolutionFor(each, byKey.get(each.key), maxReceipts),
+    );
+    settler.release(record, resolutions);
   }
 
   async #poll(messages: readonly PaxosMessage[]): Promise<Vote[][] | "outbid"> {

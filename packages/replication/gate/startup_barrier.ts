@@ -11,12 +11,14 @@ const JOIN_WAIT_MS = 3_000;
 const DISCOVERY_MS = 2_000;
 
 /**
- * How long the gate keeps retrying requests after this node has caught up. Peers that started at
+ * How long the barrier keeps retrying requests after this node has caught up. Peers that started at
  * the same time may need another maintenance cycle or two.
  */
 const SETTLING_MS = 2_000;
 
-/** The longest time for which the gate retries requests. A longer startup counts as an outage. */
+/**
+ * The longest time for which the barrier retries requests. A longer startup counts as an outage.
+ */
 const MAX_STARTUP_MS = 30_000;
 
 interface RequestOptions {
@@ -25,7 +27,7 @@ interface RequestOptions {
   writesTo?: number | undefined;
 }
 
-/** What the gate needs to know of the node's startup. */
+/** What the barrier needs to know of the node's startup. */
 interface Progress {
   hasCaughtUp(): boolean;
   /** Whether the peers have had the chance to correct this node's clock. */
@@ -39,7 +41,7 @@ interface Progress {
  * A request waits only until it can be served, not until the node has caught up: a joining node
  * coordinates requests as soon as it knows the replicas, however long its own bootstrap takes.
  */
-export class StartupGate {
+export class StartupBarrier {
   readonly #placement: Placement;
   readonly #progress: Progress;
   #startedAt = performance.now();
@@ -133,7 +135,9 @@ export class StartupGate {
     this.#resumeAll();
   }
 
-  /** From now on, fails a request with `reason` if it would have to wait or the gate has closed. */
+  /**
+   * From now on, fails a request with `reason` if it would have to wait or the barrier has closed.
+   */
   stopWaiting(reason: Error): void {
     this.#closeReason = reason;
     this.#resumeAll();
