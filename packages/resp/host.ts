@@ -231,8 +231,8 @@ export interface CommandReport {
   /** Set if it has competed with other changes of one of its keys. */
   contention?: Contention | undefined;
   lockWait?: LockWait | undefined;
-  /** The keys that it has used. Any `kind` but `read` may change its key. */
-  keys: readonly { key: string; kind: string }[];
+  /** The keys that it has used. Any `kind` but `read` may change them. */
+  accesses: readonly { keys: readonly string[]; kind: string }[];
   /**
    * What the keyspace has thrown, if anything, or an error with the code `unavailable` for
    * CLUSTERDOWN. Anything but a `DndError` means a defect.

@@ -1,11 +1,20 @@
 // Confines a command to the keys of its password. This works on plans rather than on arguments, so
 // it applies to every command, and no command has to know about it.
-import type { Plan } from "./commands/command.ts";
+import type { ClientState, CommandSpec, Plan } from "./commands/command.ts";
 import { ReplyError } from "./reply.ts";
 
 /** Whether the prefixes cover a key, and so every key that starts with it. */
 export function isUnderAny(prefixes: readonly string[], keyOrPrefix: string): boolean {
   return prefixes.some((prefix) => keyOrPrefix.startsWith(prefix));
+}
+
+/** Returns the prefixes that a client's password now permits to a command. */
+export function permittedTo(
+  { host, password }: Pick<ClientState, "host" | "password">,
+  access: CommandSpec["access"],
+): readonly string[] {
+  const permissions = host.authenticate(password);
+  return (access === "write" ? permissions?.write : permissions?.read) ?? [];
 }
 
 /** @throws {ReplyError} NOPERM unless the prefixes cover all keys */
@@ -19,32 +28,27 @@ export function checkKeys(keys: readonly string[], prefixes: readonly string[]):
  * Returns a plan that reaches only the permitted keys. A command that names any other key is
  * refused as a whole. To a command on whole databases, the other keys do not exist.
  *
- * @param permitted returns the prefixes that the password permits at the time of the call
- * @param readable likewise, for the keys that a writing command only reads
  * @throws {ReplyError} NOPERM
  */
-export function confine(
-  plan: Plan,
-  permitted: () => readonly string[],
-  readable: () => readonly string[],
-): Plan {
-  const granted = permitted();
-  for (const { keys, writtenKeys } of plan.type === "keys" ? plan.steps : []) {
-    checkKeys(writtenKeys ?? keys, granted);
-    if (writtenKeys !== undefined) {
-      checkKeys(keys, readable());
+export function confine(plan: Plan, client: ClientState, access: CommandSpec["access"]): Plan {
+  if (plan.type === "keys") {
+    checkKeys(plan.writtenKeys ?? plan.keys, permittedTo(client, access));
+    if (plan.writtenKeys !== undefined) {
+      checkKeys(plan.keys, permittedTo(client, "read"));
     }
   }
   if (plan.type !== "databases") {
     return plan;
   }
 
-  const prefixes = intersect(plan.prefixes, granted);
+  // A later AUTH must not affect the command, so it keeps the password that it has now.
+  const { host, password } = client;
+  const prefixes = intersect(plan.prefixes, permittedTo(client, access));
 
   // Listing a large database takes long, and the token file may be reloaded meanwhile, so the
   // permissions are checked again for each page.
   const checkPermissions = () => {
-    const current = permitted();
+    const current = permittedTo({ host, password }, access);
     if (!prefixes.every((planned) => isUnderAny(current, planned))) {
       throw new ReplyError("NOPERM the permissions changed while the command was running");
     }

@@ -161,5 +161,15 @@ export class LimitError extends RefusalError {
 /** The result of a script that has changed nothing and must run again. No client receives it. */
 export const INTERRUPTED: ReplyError = new ReplyError("ERR the script was interrupted");
 
-/** The result of the step that aborts EXEC after WATCH. No client receives it. */
-export const WATCHED_KEY_CHANGED: ReplyError = new ReplyError("ERR a watched key has changed");
+/** Aborts EXEC after WATCH. The client receives a null instead. */
+export const WATCHED_KEY_CHANGED: AbortingError = new AbortingError(
+  "ERR a watched key has changed",
+);
+
+/** Returns a thrown error reply, and throws any other error again. */
+export function asReply(error: unknown): ReplyError {
+  if (error instanceof ReplyError) {
+    return error;
+  }
+  throw error;
+}

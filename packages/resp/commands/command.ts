@@ -1,6 +1,6 @@
-// A command turns its arguments into a plan without any I/O. Most plans consist of *steps*, which
-// are pure functions of the keys that they name. Several of those compose into one, which is all
-// that a transaction or a script needs to be atomic.
+// A command turns its arguments into a *plan*, without any I/O. Most plans are pure functions of the
+// keys that they name. Several of those compose into one, which is all that a transaction or a
+// script needs to be atomic.
 import type {
   ChangeFunction,
   FlushRecord,
@@ -8,55 +8,53 @@ import type {
   KeyCount,
   KeyScan,
   LikelyEffect,
+  ReadDetail,
   Reserve,
   ScanPage,
   StoredValue,
 } from "../host.ts";
-import { AbortingError, type ProtocolVersion, type Reply, ReplyError } from "../reply.ts";
+import type { ProtocolVersion, Reply } from "../reply.ts";
 import type { ScriptClient } from "../scripting/script_client.ts";
 import type { Workspace } from "./workspace.ts";
 
 /** What a command does to its keys. */
-export interface Step {
+export interface KeyPlan extends AnyPlan {
+  type: "keys";
   keys: readonly string[];
   /** The keys that need the command's permission, if the others are only read. Default: all. */
-  writtenKeys?: readonly string[];
+  writtenKeys: readonly string[] | undefined;
   /**
    * A `read` changes nothing, and a `write` ignores the old state. A `delete` needs that state only
    * for its reply. Only a `modify`, whose new state depends on the old one, always needs consensus.
    */
   kind: "read" | "write" | "delete" | "modify";
   /** May throw a `ReplyError`, but only before it has changed a key. */
-  run(workspace: Workspace): Reply;
-  /** For a `read` that ignores the bytes: the header, and with it the type or the version. */
-  needs?: "header" | "type" | "version" | undefined;
+  run: (workspace: Workspace) => Reply;
+  /** What a `read` needs of its keys. The `version` comes with the header. Default: the value. */
+  needs: ReadDetail | "version";
   /** For a `write`: whether its expiry time is a Unix time, instead of relative to `now`. */
-  hasAbsoluteExpiry?: boolean;
-  /** For a `modify`: what it nearly always does, if that is known when the step is about to run. */
-  likelyEffect?: LikelyEffect | undefined;
-  /** The step's part of the size of its command's arguments. The session sets it. */
-  inputBytes?: number;
-  gate?: Gate;
+  hasAbsoluteExpiry: boolean;
+  /** For a `modify`: what it nearly always does. */
+  likelyEffect: LikelyEffect | undefined;
+  /** The size of the command's arguments. The session sets it. */
+  inputBytes: number;
+  script: PendingScript | undefined;
+  /** For a command such as MGET: a plan for each key, and how their replies make its own. */
+  perKey: { plans: readonly KeyPlan[]; combine: (replies: Reply[]) => Reply } | undefined;
 }
 
 /**
- * Delays a step, and the rest of its transaction, until the step can run synchronously. A script
- * uses it to wait for its source and for the Lua engine.
+ * Delays a plan, and the rest of its block, until its script can run synchronously. That needs the
+ * script's source and the Lua engine.
  */
-export interface Gate {
+export interface PendingScript {
+  readonly likelyEffect: LikelyEffect | undefined;
   /** Called once, in the order of the connection's commands. */
   prepare(): void;
-  /** Resolves when `tryEnter` is worth calling. */
+  /** Resolves when `isReady` is worth calling. */
   wait(): Promise<void>;
-  /** Whether the step may run now. */
-  tryEnter(): boolean;
-}
-
-export interface KeyPlan {
-  type: "keys";
-  steps: Step[];
-  /** Makes the command's reply from those of its steps. */
-  combine(replies: Reply[]): Reply;
+  /** Whether the plan may run now. */
+  isReady(): boolean;
 }
 
 /**
@@ -72,7 +70,7 @@ export interface Databases {
   reserve: Reserve;
 }
 
-export interface DatabasePlan {
+export interface DatabasePlan extends AnyPlan {
   type: "databases";
   /** The key prefixes that the command lists or deletes. */
   prefixes: string[];
@@ -84,18 +82,26 @@ export interface DatabasePlan {
 }
 
 /** A command that uses no key of a database, but has to wait for something else. */
-export interface TaskPlan {
+export interface TaskPlan extends AnyPlan {
   type: "task";
   /** Is called at once, without waiting for earlier commands. The signal stops reads. */
   run(signal: AbortSignal): Promise<Reply>;
 }
 
-export type Plan = (KeyPlan | DatabasePlan | TaskPlan) & {
+/** A command whose reply is known at once. */
+interface ReplyPlan extends AnyPlan {
+  type: "reply";
+  reply: Reply;
+}
+
+export type Plan = KeyPlan | DatabasePlan | TaskPlan | ReplyPlan;
+
+interface AnyPlan {
   /** For a read that can take long: the first byte of its reply, unless it fails. */
   replyType?: ReplyType | undefined;
-  /** Whether the later commands of its connection wait for it, whatever their keys. */
+  /** Whether no other command of its connection may overlap it, whatever their keys. */
   isBarrier?: boolean;
-};
+}
 
 /** An array, an integer, a bulk string or a verbatim string. */
 export type ReplyType = "*" | ":" | "$" | "=";
@@ -167,12 +173,38 @@ export const EVERY_ARGUMENT: CommandSpec["keys"] = [1, -1, 1];
 
 /** The plan of a command that needs no key. */
 export function replyWith(reply: Reply): Plan {
-  return { type: "keys", steps: [], combine: () => reply };
+  return { type: "reply", reply };
 }
 
-/** The plan of a command with one step. */
-export function onKeys(step: Step): Plan {
-  return { type: "keys", steps: [step], combine: ([reply = null]) => reply };
+/** Gives every plan on keys the same fields, which keeps the code that reads them fast. */
+export function onKeys(plan: Pick<KeyPlan, "keys" | "kind" | "run"> & Partial<KeyPlan>): KeyPlan {
+  return {
+    type: "keys",
+    keys: plan.keys,
+    writtenKeys: plan.writtenKeys,
+    kind: plan.kind,
+    run: plan.run,
+    needs: plan.needs ?? "value",
+    hasAbsoluteExpiry: plan.hasAbsoluteExpiry ?? false,
+    likelyEffect: plan.likelyEffect,
+    inputBytes: 0,
+    script: plan.script,
+    perKey: plan.perKey,
+    replyType: plan.replyType,
+    isBarrier: plan.isBarrier ?? false,
+  };
+}
+
+/** The plan of a command that does the same to each of its keys, in a way that cannot fail. */
+export function onEachKey(
+  plans: readonly KeyPlan[],
+  combine: (replies: Reply[]) => Reply,
+  replyType?: ReplyType,
+): KeyPlan {
+  const { kind, needs, likelyEffect } = plans[0] as KeyPlan;
+  const keys = plans.map((plan) => plan.keys[0] as string);
+  const run = (workspace: Workspace) => combine(plans.map((plan) => plan.run(workspace)));
+  return onKeys({ keys, kind, run, needs, likelyEffect, perKey: { plans, combine }, replyType });
 }
 
 /** The plan of a command that has to wait for something other than a key. */
@@ -182,18 +214,19 @@ export function task(run: (signal: AbortSignal) => Promise<Reply>): Plan {
 
 type ReplyOf = (current: StoredValue | undefined, now: number) => Reply;
 
-export function readStep(key: string, replyOf: ReplyOf, needs?: Step["needs"]): Step {
-  return { keys: [key], kind: "read", needs, run: (each) => replyOf(each.get(key), each.now) };
+export function readKey(key: string, replyOf: ReplyOf, needs: ReadDetail = "value"): KeyPlan {
+  const run = (workspace: Workspace) => replyOf(workspace.get(key), workspace.now);
+  return onKeys({ keys: [key], kind: "read", run, needs });
 }
 
 /** Replies with the number of keys that it has deleted. */
-export function deleteStep(key: string): Step {
+export function deleteKey(key: string): KeyPlan {
   const run = changing(key, (current) => ({ next: null, result: current ? 1 : 0 }));
-  return { keys: [key], kind: "delete", run };
+  return onKeys({ keys: [key], kind: "delete", run });
 }
 
-/** Returns the `run` of a step that applies a change to one key. */
-export function changing(key: string, change: ChangeFunction<Reply>): Step["run"] {
+/** Returns the `run` of a plan that applies a change to one key. */
+export function changing(key: string, change: ChangeFunction<Reply>): KeyPlan["run"] {
   return (workspace) => {
     const { next, leavesTombstone, result } = change(workspace.get(key), workspace.now);
     if (next !== undefined) {
@@ -201,10 +234,6 @@ export function changing(key: string, change: ChangeFunction<Reply>): Step["run"
     }
     return result;
   };
-}
-
-export function readKey(key: string, replyOf: ReplyOf, needs?: Step["needs"]): Plan {
-  return onKeys(readStep(key, replyOf, needs));
 }
 
 export function modifyKey(
@@ -224,23 +253,6 @@ export function renewKey(key: string, slackMs: number, change: ChangeFunction<Re
   return modifyKey(key, change, slackMs > 0 ? "read" : undefined);
 }
 
-/**
- * Applies a step, and returns a `ReplyError` as its reply instead of throwing it. As in Redis, a
- * step that fails does not undo the other steps of its transaction.
- *
- * @throws {AbortingError}
- */
-export function tryStep(step: Step, workspace: Workspace): Reply {
-  try {
-    return step.run(workspace);
-  } catch (error) {
-    if (error instanceof ReplyError && !(error instanceof AbortingError)) {
-      return error;
-    }
-    throw error;
-  }
-}
-
 export function hasArity({ length }: readonly Buffer[], { arity }: CommandSpec): boolean {
   return arity < 0 ? length >= -arity : length === arity;
 }
@@ -249,11 +261,6 @@ export function hasArity({ length }: readonly Buffer[], { arity }: CommandSpec):
 export function usesKeys(spec: Pick<CommandSpec, "keys" | "keyCountAt" | "group">): boolean {
   const namesKeys = spec.keys !== undefined || spec.keyCountAt !== undefined;
   return namesKeys && spec.group !== "scripting" && spec.group !== "transactions";
-}
-
-/** The keys that a plan names. */
-export function keysOf(plan: Plan): string[] {
-  return plan.type === "keys" ? plan.steps.flatMap(({ keys }) => keys) : [];
 }
 
 /** Returns the arguments of a request that are keys. */

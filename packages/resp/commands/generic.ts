@@ -10,12 +10,12 @@ import {
   type ClientState,
   type Command,
   type Databases,
-  deleteStep,
+  deleteKey,
   EVERY_ARGUMENT,
   FIRST_KEY,
+  onEachKey,
   type Plan,
   readKey,
-  readStep,
 } from "./command.ts";
 import { typeOf } from "./types.ts";
 
@@ -155,11 +155,10 @@ const DELETE: Command = {
   arity: -2,
   access: "write",
   keys: EVERY_ARGUMENT,
-  plan: (keys, client) => ({
-    type: "keys",
-    steps: keys.map((key) => deleteStep(toKey(key, client))),
-    combine: countOnes,
-  }),
+  plan(keys, client) {
+    const plans = keys.map((key) => deleteKey(toKey(key, client)));
+    return onEachKey(plans, countOnes);
+  },
 };
 
 export const GENERIC_COMMANDS: Command[] = [
@@ -172,14 +171,12 @@ export const GENERIC_COMMANDS: Command[] = [
     arity: -2,
     access: "read",
     keys: EVERY_ARGUMENT,
-    plan: (keys, client) => ({
-      type: "keys",
-      steps: keys.map((key) =>
-        readStep(toKey(key, client), (current) => (current ? 1 : 0), "header"),
-      ),
-      replyType: ":",
-      combine: countOnes,
-    }),
+    plan(keys, client) {
+      const plans = keys.map((key) =>
+        readKey(toKey(key, client), (current) => (current ? 1 : 0), "header"),
+      );
+      return onEachKey(plans, countOnes, ":");
+    },
   },
   {
     name: "type",

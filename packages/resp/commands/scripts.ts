@@ -1,5 +1,5 @@
 // EVAL and SCRIPT. The folder scripting/ has what runs and stores the scripts.
-import { isUnderAny } from "../permissions.ts";
+import { isUnderAny, permittedTo } from "../permissions.ts";
 import { OK, RefusalError, ReplyError } from "../reply.ts";
 import { usesArgumentsAsKeys } from "../scripting/argument_keys.ts";
 import { type EvalRequest, Evaluation } from "../scripting/evaluation.ts";
@@ -22,8 +22,8 @@ function toScript(source: Buffer): Script {
   return { source, sha: sha1Hex(source) };
 }
 
-function mayWrite({ host, password }: ClientState, keyOrPrefix: string): boolean {
-  return isUnderAny(host.authenticate(password)?.write ?? [], keyOrPrefix);
+function mayWrite(client: ClientState, keyOrPrefix: string): boolean {
+  return isUnderAny(permittedTo(client, "write"), keyOrPrefix);
 }
 
 function bySource(source: Buffer, { scripts }: ClientState): EvalRequest["findScript"] {
@@ -84,10 +84,7 @@ function planEval(
     keys: storeKeys,
     kind: isReadOnly || writableKeys.size === 0 ? "read" : "modify",
     run: (workspace) => evaluation.run(workspace),
-    gate: evaluation,
-    get likelyEffect() {
-      return evaluation.likelyEffect;
-    },
+    script: evaluation,
   });
 }
 
@@ -99,7 +96,7 @@ function resolveKeys(
   declared: readonly Buffer[],
   client: ClientState,
 ): { storeKeys: string[]; forbiddenKeys: Set<string> } {
-  const readable = client.host.authenticate(client.password)?.read ?? [];
+  const readable = permittedTo(client, "read");
   const storeKeys: string[] = [];
   const forbiddenKeys = new Set<string>();
 

@@ -17,14 +17,14 @@ import {
   type Command,
   EVERY_ARGUMENT,
   FIRST_KEY,
+  type KeyPlan,
   modifyKey,
+  onEachKey,
   onKeys,
   type Plan,
   readKey,
-  readStep,
   renewKey,
   rewriteKey,
-  type Step,
 } from "./command.ts";
 import { type Expiry, isWithinSlack, TIME_FORMATS, toExpiry, withExpiry } from "./expiry.ts";
 import { Draft, stringLengthOf, stringOf, stringTypeOf, typeOf } from "./types.ts";
@@ -76,20 +76,20 @@ function expiryOf({ expiry, time }: Options, commandName: string, now: number): 
   return time && toExpiry(time, format, { commandName, now, mustBePositive: true });
 }
 
-/** The step of SET and its older variants. */
+/** The plan of SET and its older variants. */
 function set(
   commandName: string,
   [key, value]: readonly [Buffer, Buffer],
   options: Options,
   client: ClientState,
-): Step {
+): KeyPlan {
   const expiry = expiryOf(options, commandName, client.host.keyspace.now());
   checkStringLength(value.length, client);
 
   const { condition, reply } = options;
   const isBlind = !condition && !reply && options.expiry !== "keepttl";
   const storeKey = toKey(key, client);
-  return {
+  return onKeys({
     keys: [storeKey],
     kind: isBlind ? "write" : "modify",
     hasAbsoluteExpiry: options.expiry === "exat" || options.expiry === "pxat",
@@ -108,25 +108,29 @@ function set(
           : withExpiry(stored, expiry?.(now), now);
       return { next, leavesTombstone: true, result: reply === "get" ? valueOf(current) : OK };
     }),
-  };
+  });
 }
 
 function valueOf(current: StoredValue | undefined): Uint8Array | null {
   return current ? stringOf(current).subarray() : null;
 }
 
-/** The steps that set pairs of a key and a value. */
-function setAll(commandName: string, args: readonly Buffer[], client: ClientState): Step[] {
+function valueIfString(current: StoredValue | undefined): Uint8Array | null {
+  return current && typeOf(current) === "string" ? current.value : null;
+}
+
+/** The plan that sets pairs of a key and a value. */
+function setAll(commandName: string, args: readonly Buffer[], client: ClientState): KeyPlan {
   if (args.length % 2 === 1) {
     throw arityError(commandName);
   }
-  return toPairs(args).map((pair) => set(commandName, pair, {}, client));
+  const plans = toPairs(args).map((pair) => set(commandName, pair, {}, client));
+  return onEachKey(plans, () => OK);
 }
 
 /** The plan of SETNX and MSETNX. */
 function setIfAbsent(commandName: string, args: readonly Buffer[], client: ClientState): Plan {
-  const steps = setAll(commandName, args, client);
-  const keys = steps.flatMap((step) => step.keys);
+  const { keys, run } = setAll(commandName, args, client);
   return onKeys({
     keys,
     kind: "modify",
@@ -134,7 +138,7 @@ function setIfAbsent(commandName: string, args: readonly Buffer[], client: Clien
       if (keys.some((key) => workspace.get(key) !== undefined)) {
         return 0;
       }
-      steps.forEach((step) => step.run(workspace));
+      run(workspace);
       return 1;
     },
   });
@@ -184,16 +188,10 @@ export const STRING_COMMANDS: Command[] = [
     summary: "Returns the values of several keys, as of one moment.",
     arity: -2,
     keys: EVERY_ARGUMENT,
-    plan: (keys, client) => ({
-      type: "keys",
-      steps: keys.map((key) =>
-        readStep(toKey(key, client), (current) =>
-          current && typeOf(current) === "string" ? current.value : null,
-        ),
-      ),
-      replyType: "*",
-      combine: (values) => values,
-    }),
+    plan(keys, client) {
+      const plans = keys.map((key) => readKey(toKey(key, client), valueIfString));
+      return onEachKey(plans, (values) => values, "*");
+    },
   },
   {
     ...WRITES_KEY,
@@ -201,7 +199,7 @@ export const STRING_COMMANDS: Command[] = [
     summary: "Sets the value of a key. Options: NX, XX, GET, EX, PX, EXAT, PXAT, KEEPTTL.",
     arity: -3,
     plan: ([key, value, ...options], client) =>
-      onKeys(set("set", [key, value], parseOptions(options, SET_OPTIONS), client)),
+      set("set", [key, value], parseOptions(options, SET_OPTIONS), client),
   },
   {
     ...WRITES_KEY,
@@ -209,7 +207,7 @@ export const STRING_COMMANDS: Command[] = [
     summary: "Sets the value of a key, and its time to live in seconds.",
     arity: 4,
     plan: ([key, time, value], client) =>
-      onKeys(set("setex", [key, value], { expiry: "ex", time }, client)),
+      set("setex", [key, value], { expiry: "ex", time }, client),
   },
   {
     ...WRITES_KEY,
@@ -217,7 +215,7 @@ export const STRING_COMMANDS: Command[] = [
     summary: "Sets the value of a key, and its time to live in milliseconds.",
     arity: 4,
     plan: ([key, time, value], client) =>
-      onKeys(set("psetex", [key, value], { expiry: "px", time }, client)),
+      set("psetex", [key, value], { expiry: "px", time }, client),
   },
   {
     ...WRITES_KEY,
@@ -239,7 +237,7 @@ export const STRING_COMMANDS: Command[] = [
     name: "getset",
     summary: "Sets the value of a key, and returns the previous one.",
     arity: 3,
-    plan: ([key, value], client) => onKeys(set("getset", [key, value], { reply: "get" }, client)),
+    plan: ([key, value], client) => set("getset", [key, value], { reply: "get" }, client),
   },
   {
     ...WRITES_KEY,
@@ -247,11 +245,7 @@ export const STRING_COMMANDS: Command[] = [
     summary: "Sets the values of several keys.",
     arity: -3,
     keys: [1, -1, 2],
-    plan: (args, client) => ({
-      type: "keys",
-      steps: setAll("mset", args, client),
-      combine: () => OK,
-    }),
+    plan: (args, client) => setAll("mset", args, client),
   },
   {
     ...WRITES_KEY,

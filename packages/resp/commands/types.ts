@@ -52,7 +52,7 @@ export class Unloaded implements StoredValue {
   }
 
   get value(): never {
-    throw new TypeError("A step has read a value after declaring that it needs only the header");
+    throw new TypeError("A plan has read a value after declaring that it needs only the header");
   }
 }
 

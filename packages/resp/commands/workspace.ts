@@ -13,25 +13,31 @@ export interface KeyChange {
 /** The keys before the commands. */
 export interface Origin {
   get(key: string): StoredValue | undefined;
-  /** Only for steps that need the `version`. A deleted key has one too. */
+  /** Only for plans that need the `version`. A deleted key has one too. */
   versionOf?(key: string): string | undefined;
 }
+
+export const NO_CHANGES: ReadonlyMap<string, KeyChange> = new Map();
 
 export class Workspace {
   /** The time of all commands, in Unix milliseconds. */
   readonly now: number;
-  readonly changes: Map<string, KeyChange> = new Map();
   /** The memory that the changes have taken. */
   addedBytes = 0;
   readonly #origin: Origin;
+  #changes: Map<string, KeyChange> | undefined;
 
   constructor(origin: Origin, now: number) {
     this.#origin = origin;
     this.now = now;
   }
 
+  get changes(): ReadonlyMap<string, KeyChange> {
+    return this.#changes ?? NO_CHANGES;
+  }
+
   get(key: string): StoredValue | undefined {
-    const change = this.changes.get(key);
+    const change = this.#changes?.get(key);
     return change === undefined ? this.#origin.get(key) : (change.next ?? undefined);
   }
 
@@ -42,15 +48,11 @@ export class Workspace {
   /** @param isWritten true for a write whose value has expired at once */
   set(key: string, next: StoredValue | null, isWritten: boolean = next !== null): void {
     this.addedBytes += next === null ? 0 : addedBytes(this.get(key), next);
-    const leavesTombstone = isWritten || this.changes.get(key)?.leavesTombstone === true;
-    this.changes.set(key, { next, leavesTombstone });
+    const leavesTombstone = isWritten || this.#changes?.get(key)?.leavesTombstone === true;
+    (this.#changes ??= new Map()).set(key, { next, leavesTombstone });
   }
 
-  /** Returns a workspace whose changes reach this one only through {@linkcode merge}. */
-  fork(): Workspace {
-    return new Workspace(this, this.now);
-  }
-
+  /** Takes over the changes of a workspace that has this one as its origin. */
   merge({ changes }: Workspace): void {
     changes.forEach(({ next, leavesTombstone }, key) => this.set(key, next, leavesTombstone));
   }

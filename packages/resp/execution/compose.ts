@@ -2,17 +2,10 @@
 // function, so it cannot wait, and the store may call it several times.
 import { performance } from "@dnd/async";
 import { measureSetup, type Setup } from "../collections/setup.ts";
-import { tryStep } from "../commands/command.ts";
+import type { KeyPlan } from "../commands/command.ts";
 import { Draft } from "../commands/types.ts";
-import { type KeyChange, type Origin, Workspace } from "../commands/workspace.ts";
-import {
-  AbortingError,
-  INTERRUPTED,
-  LimitError,
-  type Reply,
-  sizeOf,
-  WATCHED_KEY_CHANGED,
-} from "../reply.ts";
+import { type KeyChange, NO_CHANGES, type Origin, Workspace } from "../commands/workspace.ts";
+import { AbortingError, asReply, INTERRUPTED, LimitError, type Reply, sizeOf } from "../reply.ts";
 import { startStopwatch } from "../stopwatch.ts";
 import type { Job, JobResult } from "./job.ts";
 
@@ -23,7 +16,7 @@ import type { Job, JobResult } from "./job.ts";
 const TIME_SLICE_MS = 50;
 
 /**
- * Limits how long a job may block the event loop. Its steps run without yielding, and each of them
+ * Limits how long a job may block the event loop. Its plans run without yielding, and each of them
  * may run a script or return a large collection. The limit grows with its keys.
  */
 const JOB_TIMEOUT_MS = { perKey: 500, max: 2500 };
@@ -33,102 +26,105 @@ export type Results = JobResult[] | undefined;
 
 type Attempt = JobResult | "must-wait" | "out-of-memory";
 
-export interface Composed {
+interface Composed {
   changes: ReadonlyMap<string, KeyChange>;
   result: Results;
 }
 
 /**
- * Applies jobs in order, until one has to wait at a gate or the time slice ends. If memory runs
- * out, it changes nothing.
+ * Applies jobs in order, until one has to wait for its script or the time slice ends. If memory
+ * runs out, it changes nothing.
  */
 export function compose(jobs: readonly Job[], origin: Origin, now: number): Composed {
-  const workspace = new Workspace(origin, now);
   const keyCount = jobs[0]?.keys.length ?? 1;
-  const result = measureSetup(keyCount, (setup) => runJobs(jobs, workspace, setup));
-  if (result === undefined) {
-    return { changes: new Map(), result };
-  }
+  const composed = measureSetup(keyCount, (setup) => applyAll(jobs, origin, now, setup));
 
-  for (const change of workspace.changes.values()) {
+  for (const change of composed.changes.values()) {
     if (change.next instanceof Draft) {
       const { value, contentType, expiresAt } = change.next;
       change.next = { value, contentType, expiresAt };
     }
   }
-  return { changes: workspace.changes, result };
+  return composed;
 }
 
-function runJobs(jobs: readonly Job[], workspace: Workspace, setup: Readonly<Setup>): Results {
+function applyAll(
+  jobs: readonly Job[],
+  origin: Origin,
+  now: number,
+  setup: Readonly<Setup>,
+): Composed {
   const isOver = startTimer(jobs.length, setup);
   const results: JobResult[] = [];
+  /** Has the changes of the jobs that have succeeded. */
+  let applied: Workspace | undefined;
 
   for (const job of jobs) {
     if (results.length > 0 && isOver(TIME_SLICE_MS) && isOver(setup.cpuMs)) {
       break;
     }
-    const result = job.failure ?? tryJob(job, workspace, setup);
+    const own = new Workspace(applied ?? origin, now);
+    const result = job.failure ?? apply(job, own, setup);
     if (result === "out-of-memory") {
-      return undefined;
+      return { changes: NO_CHANGES, result: undefined };
     }
     if (result === "must-wait") {
       break;
     }
+
     results.push(result);
+    if (Array.isArray(result)) {
+      applied?.merge(own);
+      applied ??= own;
+    } else if (result instanceof LimitError) {
+      // Do not spend the time or the memory again. Any other error may pass with newer values.
+      job.failure = result;
+    }
   }
-  return results;
+  return { changes: applied?.changes ?? NO_CHANGES, result: results };
 }
 
-function tryJob(job: Job, workspace: Workspace, setup: Readonly<Setup>): Attempt {
-  try {
-    return runJob(job, workspace, setup);
-  } catch (error) {
-    if (!(error instanceof AbortingError)) {
-      throw error;
-    }
-    // Do not spend the time or the memory again. Any other error may pass with newer values.
-    if (error instanceof LimitError) {
-      job.failure = error;
-    }
-    return error;
-  }
-}
-
-/** @throws {AbortingError} */
-function runJob(job: Job, workspace: Workspace, setup: Readonly<Setup>): Attempt {
-  if (job.tasks !== undefined || !job.steps.every(({ gate }) => gate?.tryEnter() ?? true)) {
+function apply(job: Job, workspace: Workspace, setup: Readonly<Setup>): Attempt {
+  if (!job.plans.every(({ script }) => script?.isReady() ?? true)) {
     return "must-wait";
   }
 
   const timeoutMs = Math.min(JOB_TIMEOUT_MS.perKey * job.keys.length, JOB_TIMEOUT_MS.max);
-  const isOver = startTimer(job.steps.length, setup);
-  const own = workspace.fork();
+  const isOver = startTimer(job.plans.length, setup);
   const replies: Reply[] = [];
   let neededBytes = 0;
 
-  for (const step of job.steps) {
-    const bytesBefore = own.addedBytes;
+  for (const plan of job.plans) {
     if (replies.length > 0 && isOver(timeoutMs)) {
-      throw timeoutError(timeoutMs);
+      return timeoutError(timeoutMs);
     }
-    const reply = tryStep(step, own);
+    const bytesBefore = workspace.addedBytes;
+    const reply = tryPlan(plan, workspace);
     if (reply === INTERRUPTED) {
       return "must-wait";
     }
-    if (reply === WATCHED_KEY_CHANGED) {
-      return "watched-key-changed";
+    // As in Redis, any other error does not undo the other commands of its block.
+    if (reply instanceof AbortingError) {
+      return reply;
     }
 
     // The value of a `write` is part of its request, which has been charged.
-    neededBytes += sizeOf(reply) + (step.kind === "modify" ? own.addedBytes - bytesBefore : 0);
+    const addedBytes = plan.kind === "modify" ? workspace.addedBytes - bytesBefore : 0;
+    neededBytes += sizeOf(reply) + addedBytes;
     if (!job.reserveUpTo(neededBytes)) {
       return "out-of-memory";
     }
     replies.push(reply);
   }
-
-  workspace.merge(own);
   return replies;
+}
+
+function tryPlan(plan: KeyPlan, workspace: Workspace): Reply {
+  try {
+    return plan.run(workspace);
+  } catch (error) {
+    return asReply(error);
+  }
 }
 
 /** Returns a test of whether some CPU time has been used, apart from the setup of collections. */

@@ -1,41 +1,32 @@
 // The databases as the commands of one transaction see them. In `MULTI; SET a 1; KEYS *; DEL a;
 // EXEC`, KEYS must list `a`, although the store never contains it. A command on whole databases
-// therefore handles the transaction's *own keys*, those that its other commands name, with steps,
-// and asks the store only about the other keys.
+// therefore handles the transaction's *own keys*, those that its other commands name, as part
+// of its job, and asks the store only about the other keys.
 //
-// Repeating such a command must not repeat its work. It takes steps only on the keys that were
+// Repeating such a command must not repeat its work. It visits only the keys that were
 // named since the previous one, and the other keys are counted or deleted only once.
-import { performance } from "@dnd/async";
+import { performance, Semaphore } from "@dnd/async";
 import { BUCKETS_PER_PARTITION, hashKey } from "@dnd/api";
 import {
   type DatabasePlan,
   type Databases,
-  keysOf,
-  deleteStep,
+  deleteKey,
+  type KeyPlan,
+  onEachKey,
   type Plan,
-  readStep,
-  type Step,
+  readKey,
 } from "../commands/command.ts";
 import { typeOf } from "../commands/types.ts";
-import type { Flush, KeyCount, Keyspace, Reserve } from "../host.ts";
+import type { Flush, KeyCount, StoredValue } from "../host.ts";
 import { intersect } from "../permissions.ts";
-import type { Progress } from "./progress.ts";
 import type { Reply } from "../reply.ts";
-import type { Scheduler } from "./scheduler.ts";
-
-export interface Context {
-  keyspace: Keyspace;
-  scheduler: Scheduler;
-  reserve: Reserve;
-  /** Aborts when the client has gone. */
-  signal: AbortSignal;
-  /** Whether the client has closed its side of the connection. It may still be reading. */
-  hasHungUp: () => boolean;
-}
+import type { Context } from "./job.ts";
+import { getUnloaded } from "./operation.ts";
+import { MAX_CONCURRENT_OPERATIONS } from "./scheduler.ts";
 
 /** The keys under one prefix of a plan. */
 class KeyRange {
-  /** How many of the named keys already have a step of each kind. */
+  /** How many of the named keys have already been read, and deleted. */
   readonly planned = { read: 0, delete: 0 };
   /** The type of each own key that exists. */
   readonly types = new Map<string, string>();
@@ -47,40 +38,53 @@ class KeyRange {
 }
 
 export class DatabaseView {
+  /** The plans on keys, and for each command on whole databases its plan on own keys, if any. */
+  readonly keyPlans: KeyPlan[] = [];
+  readonly #context: Context;
   readonly #ownKeys: ReadonlySet<string>;
-  /** Every own key, followed by the keys of the plans so far. */
-  readonly #named: string[];
+  readonly #withKeyPlan = new Set<DatabasePlan>();
   readonly #ranges = new Map<string, KeyRange>();
 
-  constructor(ownKeys: string[]) {
-    this.#ownKeys = new Set(ownKeys);
-    this.#named = [...this.#ownKeys];
-  }
+  constructor(plans: readonly Plan[], context: Context) {
+    this.#context = context;
+    this.#ownKeys = new Set(plans.flatMap((plan) => (plan.type === "keys" ? plan.keys : [])));
 
-  /** Returns the steps of a plan. Call it for all plans in their order. */
-  stepsOf(plan: Plan): Step[] {
-    if (plan.type !== "databases") {
-      keysOf(plan).forEach((key) => this.#named.push(key));
-      return plan.type === "keys" ? plan.steps : [];
-    }
-
-    const kind = plan.action === "flush" ? "delete" : "read";
-    return plan.prefixes.flatMap((prefix) => {
-      const { planned } = this.#rangeOf(prefix);
-      const named = new Set(this.#named.slice(planned[kind]));
-      const keys = [...named].filter((key) => key.startsWith(prefix));
-      if (kind === "delete") {
-        keys.forEach((key) => this.#named.push(key));
+    /** Every own key, followed by the keys of the plans so far. */
+    const named = [...this.#ownKeys];
+    for (const plan of plans) {
+      if (plan.type === "keys") {
+        plan.keys.forEach((key) => named.push(key));
+        this.keyPlans.push(plan);
+      } else if (plan.type === "databases") {
+        this.#planOwnKeys(plan, named);
       }
-      planned[kind] = this.#named.length;
-
-      return keys.map((key) => (kind === "delete" ? deleteStep(key) : observeStep(prefix, key)));
-    });
+    }
   }
 
-  /** Takes in the replies to the steps of a plan, before that plan runs. */
-  update(replies: Reply[]): void {
-    const observations = replies.filter((reply) => Array.isArray(reply)) as Observation[];
+  hasKeyPlan(plan: DatabasePlan): boolean {
+    return this.#withKeyPlan.has(plan);
+  }
+
+  #planOwnKeys(plan: DatabasePlan, named: string[]): void {
+    const kind = plan.action === "flush" ? "delete" : "read";
+    const plans = plan.prefixes.flatMap((prefix) => {
+      const { planned } = this.#rangeOf(prefix);
+      const keys = [...new Set(named.slice(planned[kind]))].filter((key) => key.startsWith(prefix));
+      if (kind === "delete") {
+        keys.forEach((key) => named.push(key));
+      }
+      planned[kind] = named.length;
+      return keys.map((key) => (kind === "delete" ? deleteKey(key) : observeKey(prefix, key)));
+    });
+
+    if (plans.length > 0) {
+      this.keyPlans.push(onEachKey(plans, (replies) => replies));
+      this.#withKeyPlan.add(plan);
+    }
+  }
+
+  #update(ownReplies: Reply[]): void {
+    const observations = ownReplies.filter((reply) => Array.isArray(reply)) as Observation[];
     for (const [prefix, key, type, expiresAt] of observations) {
       const { types, expiring, counts } = this.#rangeOf(prefix);
       const partition = Math.floor(hashKey(key) / BUCKETS_PER_PARTITION);
@@ -99,13 +103,11 @@ export class DatabaseView {
   /**
    * Deletes the other keys under the prefixes of a plan, and records the flush.
    *
-   * @param ownReplies those of the steps on the own keys: 1 or 0
+   * @param ownReplies those of the plan on the own keys: 1 or 0
    */
-  async flush(
-    plan: DatabasePlan,
-    { keyspace, hasHungUp, receivedAt }: Context & Progress,
-    { ownReplies, onWrite }: { ownReplies: Reply[]; onWrite: () => void },
-  ): Promise<void> {
+  async flush(plan: DatabasePlan, ownReplies: Reply[]): Promise<void> {
+    const context = this.#context;
+    const { keyspace, hasHungUp, receivedAt } = context;
     const startedAt = performance.now();
     const prefixes = plan.prefixes.filter((each) => !this.#rangeOf(each).isFlushed);
     // A repeated flush deletes only what its transaction has written, and gets no further record.
@@ -115,7 +117,7 @@ export class DatabaseView {
       except: this.#ownKeys,
       beforePage() {
         plan.checkPermissions?.();
-        onWrite();
+        context.mayHaveApplied = true;
       },
       onDeleted: (count) => record?.onDeleted(count),
       receivedAt,
@@ -137,19 +139,25 @@ export class DatabaseView {
     record?.end("completed");
   }
 
-  /** Returns what a plan may read. The own keys that exist are added to its first page. */
-  open({ prefixes, checkPermissions }: DatabasePlan, context: Context): Databases {
-    const { keyspace, scheduler, reserve, signal } = context;
+  /**
+   * Returns what a plan may read. The own keys that exist are added to its first page.
+   *
+   * @param ownReplies those of the plan on the own keys
+   */
+  open({ prefixes, checkPermissions }: DatabasePlan, ownReplies: Reply[]): Databases {
+    const { keyspace, reserve, signal } = this.#context;
+    this.#update(ownReplies);
+    checkPermissions?.();
     const unlisted = prefixes.map((prefix) => this.#rangeOf(prefix));
     signal.throwIfAborted();
 
     const toPage = async (keys: string[], type?: string) => {
       checkPermissions?.();
       const own = unlisted.splice(0).flatMap(({ types }) => [...types]);
-      const others = this.#withoutOwn(keys);
+      const others = keys.filter((key) => !this.#ownKeys.has(key));
       return [
         ...own.filter(([, actual]) => actual === (type ?? actual)).map(([key]) => key),
-        ...(type === undefined ? others : await scheduler.filter(others, type)),
+        ...(type === undefined ? others : await this.#filterByType(others, type)),
       ];
     };
 
@@ -199,8 +207,16 @@ export class DatabaseView {
     };
   }
 
-  #withoutOwn(keys: string[]): string[] {
-    return keys.filter((key) => !this.#ownKeys.has(key));
+  async #filterByType(keys: string[], type: string): Promise<string[]> {
+    const { keyspace, signal } = this.#context;
+    const check = async (key: string) => {
+      signal.throwIfAborted();
+      const value = await getUnloaded(keyspace, key, { includeType: true });
+      return value !== undefined && typeOf(value) === type;
+    };
+    const slots = new Semaphore(MAX_CONCURRENT_OPERATIONS);
+    const results = await Promise.all(keys.map((key) => slots.run(() => check(key))));
+    return keys.filter((_, index) => results[index]);
   }
 
   #rangeOf(prefix: string): KeyRange {
@@ -208,15 +224,12 @@ export class DatabaseView {
   }
 }
 
-/** The state of an own key, as the reply of a step. The type of an absent key is null. */
+/** The state of an own key, as a reply. The type of an absent key is null. */
 type Observation = [prefix: string, key: string, type: string | null, expiresAt: number | null];
 
-function observeStep(prefix: string, key: string): Step {
-  return readStep(
-    key,
-    (current): Observation => {
-      return [prefix, key, current ? typeOf(current) : null, current?.expiresAt ?? null];
-    },
-    "type",
-  );
+function observeKey(prefix: string, key: string): KeyPlan {
+  const observe = (current: StoredValue | undefined): Observation => {
+    return [prefix, key, current ? typeOf(current) : null, current?.expiresAt ?? null];
+  };
+  return readKey(key, observe, "type");
 }

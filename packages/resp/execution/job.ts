@@ -1,8 +1,8 @@
-// A *job* is the steps of one transaction, which take effect together. A command outside of MULTI
-// is a transaction of one.
+// A *job* is the plans of one request that take effect together: one command, or those of a MULTI
+// block. It is what waits in the scheduler, and what an operation of the store then carries out.
 import { DndError } from "@dnd/api";
-import type { Step } from "../commands/command.ts";
-import type { Reserve } from "../host.ts";
+import type { KeyPlan } from "../commands/command.ts";
+import type { Keyspace, Reserve } from "../host.ts";
 import { type AbortingError, LimitError, type Reply } from "../reply.ts";
 import type { Progress } from "./progress.ts";
 
@@ -11,55 +11,70 @@ export const OUT_OF_MEMORY: DndError = new DndError(
   "The node has no memory to spare for a command of this size; retry later, or with fewer keys",
 );
 
-/** What the jobs of one request share. */
-export interface Transaction extends Progress {
-  reserve: Reserve;
+/** What one request runs with, and what has become of it so far. */
+export interface Context extends Progress {
+  readonly keyspace: Keyspace;
+  readonly reserve: Reserve;
+  /** Aborts when the client has gone. That skips the remaining reads, while writes go on. */
+  readonly signal: AbortSignal;
+  /** Whether the client has closed its side of the connection. It may still be reading. */
+  readonly hasHungUp: () => boolean;
   /** Whether its reads need a majority, even if the store is always writable. */
-  needsMajority: boolean;
-  /** Whether it is a MULTI block. Default: false. */
-  isBlock?: boolean;
-  /** Set by the scheduler. The reply is then an error, so the remaining reads are skipped. */
-  isOutOfMemory?: boolean;
+  readonly needsMajority: boolean;
+  /** Whether it is a MULTI block. */
+  isBlock: boolean;
+  /** Whether it can have changed anything, which its client must be told if it fails. */
+  mayHaveApplied: boolean;
+  /** Once this is set, the reply is an error, so the remaining reads are skipped. */
+  isOutOfMemory: boolean;
 }
 
-/** The reply of each step, or why the job has changed nothing. */
-export type JobResult = Reply[] | AbortingError | "watched-key-changed";
+/** The reply of each plan, or why none has changed anything. */
+export type JobResult = Reply[] | AbortingError;
 
 export class Job {
-  readonly steps: readonly Step[];
-  readonly transaction: Transaction;
+  readonly plans: readonly KeyPlan[];
+  readonly context: Context;
   /** Each key once. */
   readonly keys: readonly string[];
-  readonly kind: Step["kind"];
-  readonly inputBytes: number;
+  readonly kind: KeyPlan["kind"];
+  readonly inputBytes: number = 0;
   /** Whether it reads versions. It then runs alone, since a state between two jobs has none. */
-  readonly needsVersions: boolean;
-  /** Once this is set, the job fails with it instead of running, or running again. */
+  readonly needsVersions: boolean = false;
+  /** Once this is set, the job fails with it instead of running again. */
   failure: AbortingError | undefined;
-  /** Set while the job waits for the tasks of its block. It never rejects. */
-  tasks: Promise<void> | undefined;
+  readonly #end = Promise.withResolvers<JobResult>();
   #reservedBytes = 0;
 
-  constructor(steps: readonly Step[], transaction: Transaction) {
-    this.steps = steps;
-    this.transaction = transaction;
-    this.keys = keysOfAll(steps);
-    this.kind = kindOf(steps);
-    this.inputBytes = steps.reduce((sum, { inputBytes = 0 }) => sum + inputBytes, 0);
-    this.needsVersions = steps.some(({ needs }) => needs === "version");
+  constructor(plans: readonly KeyPlan[], context: Context) {
+    this.plans = plans;
+    this.context = context;
+    this.keys = keysOfAll(plans);
+    this.kind = kindOf(plans);
+    for (const { inputBytes, needs } of plans) {
+      this.inputBytes += inputBytes;
+      this.needsVersions ||= needs === "version";
+    }
   }
 
-  /** Delays the job until the tasks of its block have ended, and fails it with their error. */
-  follow(tasks: Promise<AbortingError | undefined>): void {
-    this.tasks = tasks.then((error) => {
-      this.failure = error;
-      this.tasks = undefined;
-    });
+  /** Rejects if the store fails. */
+  get result(): Promise<JobResult> {
+    return this.#end.promise;
+  }
+
+  resolve(result: JobResult): void {
+    this.context.mayHaveApplied ||= this.kind !== "read";
+    this.#end.resolve(result);
+  }
+
+  reject(error: unknown): void {
+    this.context.mayHaveApplied ||= this.kind !== "read" && !isUnapplied(error);
+    this.#end.reject(error);
   }
 
   /** Raises the job's memory to a total. A repeated evaluation thus reserves nothing twice. */
   reserveUpTo(bytes: number): boolean {
-    if (bytes > this.#reservedBytes && !this.transaction.reserve(bytes - this.#reservedBytes)) {
+    if (bytes > this.#reservedBytes && !this.context.reserve(bytes - this.#reservedBytes)) {
       return false;
     }
     this.#reservedBytes = Math.max(this.#reservedBytes, bytes);
@@ -67,9 +82,14 @@ export class Job {
   }
 }
 
+/** Whether the store promises that a failed write has changed nothing. */
+export function isUnapplied(error: unknown): boolean {
+  return error instanceof DndError && error.outcome === "not-applied";
+}
+
 /** Returns each key once. */
-export function keysOfAll(items: readonly Pick<Step, "keys">[]): readonly string[] {
-  const [first] = items;
+export function keysOfAll(items: readonly Pick<KeyPlan, "keys">[]): readonly string[] {
+  const first = items[0];
   if (items.length === 1 && first?.keys.length === 1) {
     return first.keys;
   }
@@ -80,17 +100,16 @@ export function keysOfAll(items: readonly Pick<Step, "keys">[]): readonly string
 }
 
 /** Returns the kind that all have, or else `modify`, which can do the work of any kind. */
-export function kindOf(items: readonly Pick<Step, "kind">[]): Step["kind"] {
+export function kindOf(items: readonly Pick<KeyPlan, "kind">[]): KeyPlan["kind"] {
   const kind = items[0]?.kind ?? "modify";
   return items.every((item) => item.kind === kind) ? kind : "modify";
 }
 
 /** @param reason names the limit, and ends with the advice to use fewer keys */
-export function tooLargeError(reason: string, { isBlock }: Transaction): LimitError {
-  const alternative =
-    isBlock === true
-      ? ", or a pipeline without MULTI, such as pipeline(transaction=False) in redis-py"
-      : "";
+export function tooLargeError(reason: string, { isBlock }: Context): LimitError {
+  const alternative = isBlock
+    ? ", or a pipeline without MULTI, such as pipeline(transaction=False) in redis-py"
+    : "";
   return new LimitError(
     `ERR too large to run atomically, and has changed nothing. ${reason}${alternative}`,
   );

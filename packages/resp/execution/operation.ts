@@ -1,5 +1,11 @@
-// Carries out jobs as the cheapest single operation of the store that can do their work. On one
-// key, that is a read, a write, a delete or a change. On several, it is a transaction.
+// Runs the jobs that have waited together, as the cheapest operation of the store that can do their
+// work. On one key, that is a read, a write, a delete or a change. On several, it is a transaction.
+//
+//   - The operation ends early, between two jobs, if a script has to wait or if the jobs have held
+//     the event loop for long. The remaining jobs become another operation.
+//   - If the store is always writable, only jobs that need the same kind of operation share one.
+//     A SET and a GET would otherwise become a change, which needs a majority. Reads may join a
+//     change that is needed anyway, because they can be repeated if it fails.
 import { DndError } from "@dnd/api";
 import { awaitTurn, needsTurn } from "../collections/turns.ts";
 import { Unloaded } from "../commands/types.ts";
@@ -16,64 +22,84 @@ import type {
 } from "../host.ts";
 import { toText } from "../reply.ts";
 import { compose, type Results } from "./compose.ts";
-import {
-  type Job,
-  type JobResult,
-  keysOfAll,
-  kindOf,
-  OUT_OF_MEMORY,
-  tooLargeError,
-} from "./job.ts";
-import { KeyRequester } from "./progress.ts";
+import { type Context, type Job, keysOfAll, kindOf, OUT_OF_MEMORY, tooLargeError } from "./job.ts";
+import { JobRequester } from "./progress.ts";
 
 const ABSENT: Origin = { get: () => undefined };
 
+/** Stands in for a key that a delete has found. Its reply does not depend on the value. */
+const PRESENT: Origin = { get: () => new Unloaded({ size: 0 }) };
+
 /**
- * Runs as many of the jobs as it can, and returns their results.
- *
- * @param signal skips reads
+ * Settles every job, and never rejects. After a failure of the store, the remaining jobs fail with
+ * it, except those that do not need the majority that a change may have lacked.
  */
-export async function runOperation(
-  keyspace: Keyspace,
-  jobs: readonly Job[],
-  signal: AbortSignal,
-): Promise<JobResult[]> {
-  const keys = keysOfAll(jobs);
-  const kind = kindOf(jobs);
-  const needsMajority = (job: Job) =>
-    job.needsVersions || (kind === "read" && job.transaction.needsMajority);
-  const key = keys[0] as string;
+export async function runJobs(waiting: readonly Job[]): Promise<void> {
+  for (let first = waiting[0]; first !== undefined; first = waiting[0]) {
+    const { isAlwaysWritable = false } = first.context.keyspace;
+    const jobs = isAlwaysWritable ? takeSameKind(waiting) : waiting;
+    try {
+      for (const { script } of first.plans) {
+        if (script !== undefined) {
+          await script.wait();
+        }
+      }
 
-  let results: Results;
-  if (keys.length > 1 || jobs.some(needsMajority)) {
-    results = await transact(keyspace, keys, jobs, signal);
-  } else if (kind === "read") {
-    results = await read(keyspace, key, jobs, signal);
-  } else if (kind === "write") {
-    results = await write(keyspace, key, jobs);
-  } else if (kind === "delete" && keyspace.isAlwaysWritable === true && jobs.every(isCertain)) {
-    const existed = await keyspace.delete(key, requesterOf(jobs));
-    const isFirst = (job: number, step: number) => job === 0 && step === 0;
-    results = jobs.map(({ steps }, job) =>
-      steps.map((_, at) => Number(existed && isFirst(job, at))),
-    );
-  } else {
-    const change = (current: StoredValue | undefined, now: number) => {
-      const { changes, result } = compose(jobs, { get: () => current }, now);
-      return { ...changes.get(key), result };
-    };
-    results = await keyspace.modify(key, change, hintsOf(jobs));
+      const results = await runOperation(jobs, first.context);
+      if (results === undefined) {
+        jobs.forEach(({ context }) => (context.isOutOfMemory = true));
+        throw OUT_OF_MEMORY;
+      }
+      results.forEach((result, index) => jobs[index]?.resolve(result));
+      waiting = waiting.slice(results.length);
+    } catch (error) {
+      const mayContinue = isAlwaysWritable && kindOf(jobs) === "modify";
+      const fails = ({ kind }: Job) => !mayContinue || kind === "modify";
+      waiting.filter(fails).forEach((job) => job.reject(error));
+      waiting = waiting.filter((job) => !fails(job));
+    }
   }
-
-  if (results === undefined) {
-    jobs.forEach(({ transaction }) => (transaction.isOutOfMemory = true));
-    throw OUT_OF_MEMORY;
-  }
-  return results;
 }
 
-function isCertain({ tasks, failure }: Job): boolean {
-  return tasks === undefined && failure === undefined;
+/** Returns the first jobs that are of one kind. Reads may also follow a change. */
+function takeSameKind(jobs: readonly Job[]): readonly Job[] {
+  const firstKind = jobs[0]?.kind;
+  const end = jobs.findIndex(
+    ({ kind }) => kind !== firstKind && !(firstKind === "modify" && kind === "read"),
+  );
+  return end === -1 ? jobs : jobs.slice(0, end);
+}
+
+/** Runs as many of the jobs as it can. All are of the connection that the context names. */
+function runOperation(jobs: readonly Job[], context: Context): Promise<Results> {
+  const { keyspace } = context;
+  const keys = jobs.length === 1 ? (jobs[0] as Job).keys : keysOfAll(jobs);
+  const kind = kindOf(jobs);
+  const needsMajority = (job: Job) =>
+    job.needsVersions || (kind === "read" && job.context.needsMajority);
+  if (keys.length > 1 || jobs.some(needsMajority)) {
+    return transact(keys, jobs, context);
+  }
+
+  const key = keys[0] as string;
+  if (kind === "read") {
+    return read(key, jobs, context);
+  }
+  if (kind === "write") {
+    return write(key, jobs, context);
+  }
+  if (kind === "delete" && keyspace.isAlwaysWritable === true) {
+    return keyspace
+      .delete(key, new JobRequester(jobs))
+      .then((existed) => compose(jobs, existed ? PRESENT : ABSENT, 0).result);
+  }
+
+  const change = (current: StoredValue | undefined, now: number) => {
+    const { changes, result } = compose(jobs, { get: () => current }, now);
+    const changed = changes.get(key);
+    return { next: changed?.next, leavesTombstone: changed?.leavesTombstone, result };
+  };
+  return keyspace.modify(key, change, hintsOf(jobs));
 }
 
 export async function getUnloaded(
@@ -88,37 +114,74 @@ export async function getUnloaded(
   return header && new Unloaded(header);
 }
 
+async function read(
+  key: string,
+  jobs: readonly Job[],
+  { keyspace, signal }: Context,
+): Promise<Results> {
+  const isAbandoned = () => signal.aborted || jobs.every(({ context }) => context.isOutOfMemory);
+  const detail = detailOf(jobs);
+  let current: StoredValue | undefined;
+  if (!isAbandoned()) {
+    const requester = new JobRequester(jobs, isAbandoned);
+    current = await (detail === "value"
+      ? keyspace.get(key, requester)
+      : getUnloaded(keyspace, key, { includeType: detail === "type", requester }));
+  }
+
+  const readAt = keyspace.now();
+  if (detail === "value" && current !== undefined && needsTurn(current)) {
+    await awaitTurn(current);
+  }
+  if (isAbandoned()) {
+    signal.throwIfAborted();
+    return undefined;
+  }
+  return compose(jobs, { get: () => current }, readAt).result;
+}
+
+async function write(key: string, jobs: readonly Job[], { keyspace }: Context): Promise<Results> {
+  // Evaluate at time 0, so that a relative expiry time equals its time to live. The store starts
+  // that when it runs the write.
+  const { changes, result } = compose(jobs, ABSENT, 0);
+  const next = changes.get(key)?.next;
+  if (next && result !== undefined) {
+    const lastApplied = jobs[result.findLastIndex((each) => Array.isArray(each))];
+    const { value, contentType, expiresAt } = next;
+    await (lastApplied?.plans.at(-1)?.hasAbsoluteExpiry === true
+      ? keyspace.put(key, next, undefined, new JobRequester(jobs))
+      : keyspace.put(key, { value, contentType }, expiresAt, new JobRequester(jobs)));
+  }
+  return result;
+}
+
 async function transact(
-  keyspace: Keyspace,
   keys: readonly string[],
   jobs: readonly Job[],
-  signal: AbortSignal,
+  context: Context,
 ): Promise<Results> {
   try {
     if (kindOf(jobs) === "read") {
-      return await readAll(keyspace, keys, jobs, signal);
+      return await readAll(keys, jobs, context);
     }
     const change = (found: readonly FoundKey[], now: number) =>
       compose(jobs, originOf(keys, found), now);
-    return await keyspace.modifyAll(keys, change, hintsOf(jobs));
+    return await context.keyspace.modifyAll(keys, change, hintsOf(jobs));
   } catch (error) {
     if (!(error instanceof DndError) || error.code !== "value-too-large") {
       throw error;
     }
     // The jobs may be too large only together.
     return jobs.length > 1
-      ? runOperation(keyspace, jobs.slice(0, jobs.length / 2), signal)
-      : jobs.map(({ transaction }) =>
-          tooLargeError(toText(Buffer.from(error.message)), transaction),
-        );
+      ? runOperation(jobs.slice(0, jobs.length / 2), context)
+      : [tooLargeError(toText(Buffer.from(error.message)), context)];
   }
 }
 
 async function readAll(
-  keyspace: Keyspace,
   keys: readonly string[],
   jobs: readonly Job[],
-  signal: AbortSignal,
+  { keyspace, signal }: Context,
 ): Promise<Results> {
   const beforeLoad = (bytes: number) => {
     if (jobs[0]?.reserveUpTo(bytes) === false) {
@@ -127,51 +190,10 @@ async function readAll(
   };
 
   signal.throwIfAborted();
-  const options = { detail: detailOf(jobs), requester: requesterOf(jobs), signal, beforeLoad };
+  const options = { detail: detailOf(jobs), requester: new JobRequester(jobs), signal, beforeLoad };
   const found = await keyspace.getAll(keys, options);
   signal.throwIfAborted();
   return compose(jobs, originOf(keys, found), keyspace.now()).result;
-}
-
-async function read(
-  keyspace: Keyspace,
-  key: string,
-  jobs: readonly Job[],
-  signal: AbortSignal,
-): Promise<Results> {
-  const isNeeded = () =>
-    !signal.aborted && jobs.some(({ transaction }) => transaction.isOutOfMemory !== true);
-  const detail = detailOf(jobs);
-  let current: StoredValue | undefined;
-  if (isNeeded() && detail === "value") {
-    const isAbandoned = () => !isNeeded();
-    current = await keyspace.get(key, requesterOf(jobs, isAbandoned));
-  } else if (isNeeded()) {
-    const options = { includeType: detail === "type", requester: requesterOf(jobs) };
-    current = await getUnloaded(keyspace, key, options);
-  }
-
-  const readAt = keyspace.now();
-  if (detail === "value" && current !== undefined && needsTurn(current)) {
-    await awaitTurn(current);
-  }
-  signal.throwIfAborted();
-  return isNeeded() ? compose(jobs, { get: () => current }, readAt).result : undefined;
-}
-
-async function write(keyspace: Keyspace, key: string, jobs: readonly Job[]): Promise<Results> {
-  // Evaluate at time 0, so that a relative expiry time equals its time to live. The store starts
-  // that when it runs the write.
-  const { changes, result } = compose(jobs, ABSENT, 0);
-  const next = changes.get(key)?.next;
-  if (next && result !== undefined) {
-    const lastApplied = jobs[result.findLastIndex((each) => Array.isArray(each))];
-    const { expiresAt, ...content } = next;
-    await (lastApplied?.steps.at(-1)?.hasAbsoluteExpiry === true
-      ? keyspace.put(key, next, undefined, requesterOf(jobs))
-      : keyspace.put(key, content, expiresAt, requesterOf(jobs)));
-  }
-  return result;
 }
 
 function originOf(
@@ -190,9 +212,9 @@ function originOf(
 }
 
 function detailOf(jobs: readonly Job[]): ReadDetail {
-  const isNeeded = (detail: "type" | undefined) =>
-    jobs.some(({ steps }) => steps.some(({ needs }) => needs === detail));
-  if (isNeeded(undefined)) {
+  const isNeeded = (detail: ReadDetail) =>
+    jobs.some(({ plans }) => plans.some(({ needs }) => needs === detail));
+  if (isNeeded("value")) {
     return "value";
   }
   return isNeeded("type") ? "type" : "header";
@@ -200,23 +222,23 @@ function detailOf(jobs: readonly Job[]): ReadDetail {
 
 function hintsOf(jobs: readonly Job[]): ChangeHints {
   return {
-    requester: requesterOf(jobs),
+    requester: new JobRequester(jobs),
     likelyEffect: likelyEffectOf(jobs),
     inputBytes: jobs.reduce((sum, { inputBytes }) => sum + inputBytes, 0),
   };
 }
 
-function requesterOf(jobs: readonly Job[], isAbandoned?: () => boolean): Requester {
-  const transactions = jobs.map(({ transaction }) => transaction);
-  return new KeyRequester(jobs[0]?.keys[0] ?? "", transactions, isAbandoned);
-}
-
+/** One likely write makes the whole a write, and only reads make it a read. */
 function likelyEffectOf(jobs: readonly Job[]): LikelyEffect | undefined {
-  const effects = jobs.flatMap(({ steps }) =>
-    steps.map(({ kind, likelyEffect }) => (kind === "read" ? "read" : likelyEffect)),
-  );
-  if (effects.includes("write")) {
-    return "write";
+  let isRead = true;
+  for (const { plans } of jobs) {
+    for (const { kind, script, likelyEffect } of plans) {
+      const effect = kind === "read" ? "read" : (script?.likelyEffect ?? likelyEffect);
+      if (effect === "write") {
+        return "write";
+      }
+      isRead &&= effect === "read";
+    }
   }
-  return effects.every((effect) => effect === "read") ? "read" : undefined;
+  return isRead ? "read" : undefined;
 }

@@ -1,43 +1,45 @@
-// Passes what the store reports about an operation on to the commands that are composed into it.
+// Passes what the store reports about an operation on to the requests that are composed into it.
 import { performance, Stopwatch } from "@dnd/async";
 import type { Contention, LockWait, Requester } from "../host.ts";
 
-/** What the report of a command, or of a transaction, says about its operations. */
+/** What the report of a request says about its operations. Times are `performance.now()`. */
 export interface Progress {
-  /** When the command, or EXEC, reached the server, by `performance.now()`. */
-  receivedAt?: number;
+  /** When the command, or EXEC, reached the server. */
+  readonly receivedAt: number;
   /**
    * The key that was contended or else started first, and when it last left a queue. It has no
    * time while it waits.
    */
-  start?: { key: string; at: number | undefined };
-  contention?: Contention;
-  lockWait?: LockWait;
-  valueBytes?: number;
+  start: { key: string; at: number | undefined } | undefined;
+  contention: Contention | undefined;
+  lockWait: LockWait | undefined;
+  valueBytes: number;
 }
 
-/** The transactions on whose behalf one operation on a key runs. */
-export class KeyRequester implements Requester {
+type Jobs = readonly { readonly keys: readonly string[]; readonly context: Progress }[];
+
+/** The jobs on whose behalf one operation runs. */
+export class JobRequester implements Requester {
   readonly receivedAt: number | undefined;
   readonly isAbandoned: (() => boolean) | undefined;
   readonly #key: string;
-  readonly #transactions: readonly Progress[];
+  readonly #jobs: Jobs;
   #valueBytes = 0;
   #startedAt = 0;
 
-  constructor(key: string, transactions: readonly Progress[], isAbandoned?: () => boolean) {
-    this.receivedAt = transactions[0]?.receivedAt;
+  constructor(jobs: Jobs, isAbandoned?: () => boolean) {
+    this.receivedAt = jobs[0]?.context.receivedAt;
     this.isAbandoned = isAbandoned;
-    this.#key = key;
-    this.#transactions = transactions;
+    this.#key = jobs[0]?.keys[0] ?? "";
+    this.#jobs = jobs;
   }
 
   recordStart(): void {
     this.#startedAt = performance.now();
-    for (const transaction of this.#transactions) {
-      // The further keys of a transaction wait mostly for its own work, which is not queueing.
-      if (transaction.start === undefined || transaction.start.key === this.#key) {
-        transaction.start = { key: this.#key, at: this.#startedAt };
+    for (const { context } of this.#jobs) {
+      // The further keys of a request wait mostly for its own work, which is not queueing.
+      if (context.start === undefined || context.start.key === this.#key) {
+        context.start = { key: this.#key, at: this.#startedAt };
       }
     }
   }
@@ -52,16 +54,16 @@ export class KeyRequester implements Requester {
   }
 
   recordLockWait(key: string, ended: Promise<unknown>): void {
-    for (const transaction of this.#transactions) {
-      transaction.lockWait ??= { key, stopwatch: new Stopwatch() };
-      transaction.lockWait.stopwatch.time(ended);
+    for (const { context } of this.#jobs) {
+      context.lockWait ??= { key, stopwatch: new Stopwatch() };
+      context.lockWait.stopwatch.time(ended);
     }
   }
 
   recordValue(bytes: number): void {
     if (bytes > this.#valueBytes) {
-      for (const transaction of this.#transactions) {
-        transaction.valueBytes = (transaction.valueBytes ?? 0) + bytes - this.#valueBytes;
+      for (const { context } of this.#jobs) {
+        context.valueBytes += bytes - this.#valueBytes;
       }
       this.#valueBytes = bytes;
     }
@@ -69,14 +71,14 @@ export class KeyRequester implements Requester {
 
   #recordContention(queuePosition: number, conflictMs: number): void {
     const key = this.#key;
-    for (const transaction of this.#transactions) {
-      if (transaction.contention?.key !== key) {
-        transaction.contention = { key, queuePosition: 0, conflictMs: 0 };
+    for (const { context } of this.#jobs) {
+      if (context.contention?.key !== key) {
+        context.contention = { key, queuePosition: 0, conflictMs: 0 };
       }
-      const { contention } = transaction;
+      const { contention } = context;
       contention.queuePosition = Math.max(contention.queuePosition, queuePosition);
       contention.conflictMs += conflictMs;
-      transaction.start = { key, at: undefined };
+      context.start = { key, at: undefined };
     }
   }
 }

@@ -1,6 +1,7 @@
-// One EVAL. The script runs inside a change function, and `redis.call` applies the steps of the
+// One EVAL. The script runs inside a change function, and `redis.call` applies the plans of the
 // ordinary commands to a local copy of its keys. The store sees only the final state, so a script
 // has the same guarantees as INCR.
+import assert from "node:assert/strict";
 import { HASH, SET, SORTED_SET } from "../collections/encoding.ts";
 import { hashRankingOf, rankingOf } from "../collections/ranking.ts";
 import { SMALL_COLLECTION_BYTES } from "../collections/turns.ts";
@@ -10,11 +11,9 @@ import {
   type Args,
   type ClientState,
   type CommandLookup,
-  type Gate,
   type KeyPlan,
   hasArity,
-  type Step,
-  tryStep,
+  type PendingScript,
   usesKeys,
 } from "../commands/command.ts";
 import { collectionOf, contentOf, typeOf } from "../commands/types.ts";
@@ -81,7 +80,7 @@ interface Effects {
   unsupported?: string;
 }
 
-export class Evaluation implements Gate {
+export class Evaluation implements PendingScript {
   readonly #request: EvalRequest;
   readonly #usage = { interruptedMs: 0 };
   #finding: Promise<void> | undefined;
@@ -119,7 +118,7 @@ export class Evaluation implements Gate {
     }
   }
 
-  tryEnter(): boolean {
+  isReady(): boolean {
     const { runner } = this.#request.client.scripts;
     if (this.#failure instanceof ReplyError) {
       return true;
@@ -132,7 +131,7 @@ export class Evaluation implements Gate {
     );
   }
 
-  /** Call it only after `tryEnter` has succeeded. The result may be `INTERRUPTED`. */
+  /** Call it only after `isReady` has succeeded. The result may be `INTERRUPTED`. */
   run(workspace: Workspace): Reply {
     const { client, keys, args, storeKeys } = this.#request;
     if (this.#failure !== undefined) {
@@ -148,7 +147,7 @@ export class Evaluation implements Gate {
       .take(MAX_SET_UP_KEYS)
       .reduce((count, current) => count + setUpCollection(current, script), 0);
 
-    const effects: Effects = { workspace: workspace.fork() };
+    const effects: Effects = { workspace: new Workspace(workspace, workspace.now) };
     const call = (request: Buffer[]) => this.#call(request, effects);
     const isFirstRun = !this.#hasRun;
     this.#hasRun = true;
@@ -228,12 +227,16 @@ export class Evaluation implements Gate {
       return timeReply(Math.floor(effects.workspace.now));
     }
 
-    const plan = spec.plan(args as readonly Buffer[] as Args, client) as KeyPlan;
-    plan.steps.forEach((step) => this.#checkKeys(name, step, effects));
-    return plan.combine(plan.steps.map((step) => tryStep(step, effects.workspace)));
+    const plan = spec.plan(args as readonly Buffer[] as Args, client);
+    if (plan.type === "reply") {
+      return plan.reply;
+    }
+    assert(plan.type === "keys", "a script calls only commands that need not wait");
+    this.#checkKeys(name, plan, effects);
+    return plan.run(effects.workspace);
   }
 
-  #checkKeys(name: string, { keys, writtenKeys = keys, kind }: Step, effects: Effects): void {
+  #checkKeys(name: string, { keys, writtenKeys = keys, kind }: KeyPlan, effects: Effects): void {
     const { storeKeys, writableKeys, forbiddenKeys } = this.#request;
     const foreign = keys.find((key) => !storeKeys.has(key));
     if (foreign !== undefined) {

@@ -16,7 +16,7 @@ import {
 } from "../commands/command.ts";
 import { unsupportedError } from "../commands/table.ts";
 import type { Host } from "../host.ts";
-import { checkKeys, confine, isUnderAny } from "../permissions.ts";
+import { checkKeys, confine, isUnderAny, permittedTo } from "../permissions.ts";
 import { AbortingError, OK, RefusalError, type Reply, ReplyError } from "../reply.ts";
 import { ScriptClient } from "../scripting/script_client.ts";
 import { WatchedKeys } from "./watched_keys.ts";
@@ -101,12 +101,13 @@ export class RequestPlanner {
    * Does the synchronous part of a request: checks it, and applies its changes to the session, such
    * as SELECT or MULTI, before the next request is accepted. Returns the work that is left.
    */
-  accept(request: readonly Buffer[], { name, spec, args }: CommandLookup, isLone: boolean): Work {
+  accept(request: readonly Buffer[], lookup: CommandLookup, isLone: boolean): Work {
+    const { name, spec, args } = lookup;
     const isInTransaction = this.#queue !== undefined || this.isWatching || name === "watch";
     // Clients retry a transaction whose commands got CLUSTERDOWN only after the usual EXECABORT.
     const router = name === "exec" && this.#queue?.hasErrors === true ? undefined : this.#router;
     const refusal =
-      this.#refusalOf(request, { name, spec }) ??
+      this.#refusalOf(request, lookup) ??
       (spec && router?.route(request, spec, { isLone, isInTransaction }));
     if (refusal !== undefined) {
       throw this.#refuse(name, refusal);
@@ -133,7 +134,10 @@ export class RequestPlanner {
     // limited to prefixes, the command is therefore planned now, only to check its keys. SELECT is
     // planned too, because it determines the database of the keys that follow.
     const { client } = this.#queue;
-    if (name === "select" || (usesKeys(spec) && !isUnderAny(this.#permitted(spec)(), ""))) {
+    if (
+      name === "select" ||
+      (usesKeys(spec) && !isUnderAny(permittedTo(client, spec.access), ""))
+    ) {
       this.#refuseOnError(name, () => this.#plan(spec, args, client));
     }
 
@@ -143,10 +147,7 @@ export class RequestPlanner {
   }
 
   /** The checks that Redis makes before it runs or queues a command. */
-  #refusalOf(
-    request: readonly Buffer[],
-    { name, spec }: Omit<CommandLookup, "args">,
-  ): ReplyError | undefined {
+  #refusalOf(request: readonly Buffer[], { name, spec }: CommandLookup): ReplyError | undefined {
     if (spec !== undefined && !hasArity(request, spec)) {
       return arityError(spec.name);
     }
@@ -226,7 +227,7 @@ export class RequestPlanner {
     }
 
     const keys = args.map((key) => toKey(key, this.#client));
-    checkKeys(keys, this.#permitted(spec)());
+    checkKeys(keys, permittedTo(this.#client, spec.access));
     this.#watched ??= new WatchedKeys();
     return this.#watched.add(keys);
   }
@@ -235,7 +236,7 @@ export class RequestPlanner {
     if (hasErrors) {
       throw new ReplyError("EXECABORT Transaction discarded because of previous errors.");
     }
-    if (commands.some(({ command }) => this.#permitted(command)().length === 0)) {
+    if (commands.some(({ command }) => permittedTo(this.#client, command.access).length === 0)) {
       throw abortError(new ReplyError("NOPERM the permissions changed after MULTI"));
     }
 
@@ -262,12 +263,6 @@ export class RequestPlanner {
     }
   }
 
-  /** Returns a lookup of the prefixes that a command may reach. A later AUTH does not affect it. */
-  #permitted({ access }: Pick<CommandSpec, "access">): () => readonly string[] {
-    const { password } = this.#client;
-    return () => this.#host.authenticate(password)?.[access === "write" ? "write" : "read"] ?? [];
-  }
-
   /**
    * An invalid argument fails only its own command, also in a transaction.
    *
@@ -291,12 +286,9 @@ export class RequestPlanner {
     }
 
     if (plan.type === "keys") {
-      const bytes = args.reduce((sum, { length }) => sum + length, 0);
-      for (const step of plan.steps) {
-        step.inputBytes = Math.ceil(bytes / plan.steps.length);
-      }
+      plan.inputBytes = args.reduce((sum, { length }) => sum + length, 0);
     }
-    return confine(plan, this.#permitted(command), this.#permitted({ access: "read" }));
+    return confine(plan, client, command.access);
   }
 }
 

@@ -3,10 +3,9 @@ import { performance } from "@dnd/async";
 import { Redirect } from "../cluster/redirect.ts";
 import type { CommandLookup, Plan, ReplyType } from "../commands/command.ts";
 import { lookUp } from "../commands/table.ts";
-import type { Context } from "../execution/database_view.ts";
-import { type JobResult, OUT_OF_MEMORY, type Transaction } from "../execution/job.ts";
+import { type Context, type JobResult, OUT_OF_MEMORY } from "../execution/job.ts";
+import { runRequest } from "../execution/request.ts";
 import { MAX_CONCURRENT_OPERATIONS, Scheduler } from "../execution/scheduler.ts";
-import { runTransaction, StoreFailure } from "../execution/transaction.ts";
 import type { CommandReport, CommandStatus, Host, Refusal, Reserve } from "../host.ts";
 import {
   AbortingError,
@@ -18,6 +17,7 @@ import {
   ReplyError,
   toText,
   UnsupportedError,
+  WATCHED_KEY_CHANGED,
 } from "../reply.ts";
 import { abortError, QUEUED, RequestPlanner, type Work } from "./planner.ts";
 
@@ -51,9 +51,10 @@ interface RequestOptions {
  */
 export class Session {
   readonly #host: Host;
-  readonly #scheduler: Scheduler;
+  readonly #scheduler = new Scheduler();
   readonly #planner: RequestPlanner;
   readonly #reads = new AbortController();
+  readonly #hasHungUp = () => this.#hasInputEnded || this.#reads.signal.aborted;
   /** An EXEC whose outcome determines the settings of the next request. It never rejects. */
   #awaitedBlock: Promise<void> | undefined;
   #hasInputEnded = false;
@@ -62,7 +63,6 @@ export class Session {
 
   constructor(host: Host) {
     this.#host = host;
-    this.#scheduler = new Scheduler(host.keyspace, this.#reads.signal);
     this.#planner = new RequestPlanner(host);
   }
 
@@ -132,21 +132,11 @@ export class Session {
     let reply: Reply;
     let cause: unknown;
     let plans: readonly Plan[] = [];
-    const context: Context & Transaction = {
-      keyspace: this.#host.keyspace,
-      scheduler: this.#scheduler,
-      reserve,
-      isBlock: false,
-      // A stale read would let a client overwrite a change that has preceded its WATCH.
-      needsMajority: this.#planner.isWatching && this.#host.keyspace.isAlwaysWritable === true,
-      receivedAt: receivedAt ?? arrivedAt,
-      signal: this.#reads.signal,
-      hasHungUp: () => this.#hasInputEnded || this.#reads.signal.aborted,
-    };
+    const context = this.#createContext(reserve, receivedAt ?? arrivedAt);
 
     try {
       const work = this.#planner.accept(request, lookup, isLone);
-      plans = plansOf(work);
+      plans = work.type === "block" ? work.plans : [work];
       context.isBlock = work.type === "block";
       protocol = this.#planner.client.protocol;
       const replyType = replyTypeOf(work);
@@ -154,23 +144,20 @@ export class Session {
         onLongRead?.(replyType);
       }
 
-      const result = await this.#run(work, context);
+      const result = await this.#run(work, plans, context);
       reply = replyTo(work, result, protocol);
-      const replies = Array.isArray(result) ? result : [result];
-      unsupported = replies.find((each) => each instanceof UnsupportedError)?.feature;
-      this.#reportRefusals(replies);
+      unsupported = this.#reportRefusals(Array.isArray(result) ? result : [result]);
     } catch (error) {
       if (error instanceof ReplyError) {
         reply = error;
         this.#reportRefusals([error]);
       } else {
-        const failure =
-          error instanceof StoreFailure ? error : new StoreFailure(error, { mayHaveApplied: true });
-        reply = toErrorReply(failure, {
+        cause = error;
+        reply = toErrorReply(error, {
+          mayHaveApplied: context.mayHaveApplied,
           isPipelined: !wasIdle || number < this.#startedCount,
           isLoading: this.#host.isLoading === true,
         });
-        cause = failure.cause;
       }
     }
     this.#runningCount--;
@@ -178,7 +165,7 @@ export class Session {
     const encoded = encodeReply(reply, protocol);
     const endedAt = performance.now();
     const wasRefused = hasCode(cause, "too-many-requests");
-    const { start = { at: arrivedAt }, valueBytes = 0, contention, lockWait } = context;
+    const { start = { at: arrivedAt }, valueBytes, contention, lockWait } = context;
     this.#host.onCommand({
       name: unsupported ?? lookup.spec?.name ?? "unknown",
       status: unsupported === undefined ? statusOf(reply) : "unsupported",
@@ -189,7 +176,7 @@ export class Session {
       sizeBytes: valueBytes,
       contention,
       lockWait,
-      keys: usedKeysOf(plans),
+      accesses: plans.filter((plan) => plan.type === "keys"),
       failure: cause ?? (reply instanceof ReplyError ? reply.cause : undefined),
       isQueued: reply === QUEUED,
     });
@@ -202,21 +189,50 @@ export class Session {
     this.#host.onRefusal?.(refusal);
   }
 
-  #reportRefusals(replies: readonly Reply[]): void {
+  #createContext(reserve: Reserve, receivedAt: number): Context {
+    const { keyspace } = this.#host;
+    return {
+      keyspace,
+      reserve,
+      signal: this.#reads.signal,
+      hasHungUp: this.#hasHungUp,
+      // A stale read would let a client overwrite a change that has preceded its WATCH.
+      needsMajority: this.#planner.isWatching && keyspace.isAlwaysWritable === true,
+      isBlock: false,
+      mayHaveApplied: false,
+      isOutOfMemory: false,
+      receivedAt,
+      start: undefined,
+      contention: undefined,
+      lockWait: undefined,
+      valueBytes: 0,
+    };
+  }
+
+  /** Returns the first unsupported feature, which is reported with the command instead. */
+  #reportRefusals(replies: readonly Reply[]): string | undefined {
+    let feature: string | undefined;
     for (const reply of replies) {
       if (reply instanceof RefusalError) {
         this.#host.onRefusal?.(reply);
+      } else if (reply instanceof UnsupportedError) {
+        feature ??= reply.feature;
       }
     }
+    return feature;
   }
 
   /** Runs the work of a request. The next one may have to wait for its outcome. */
-  #run(work: Work, context: Context & Transaction): Promise<JobResult> {
-    const running = runTransaction(plansOf(work), context);
+  #run(work: Work, plans: readonly Plan[], context: Context): JobResult | Promise<JobResult> {
+    if (work.type === "reply") {
+      return [work.reply];
+    }
+
+    const running = runRequest(plans, context, this.#scheduler);
     if (work.type === "block" && work.applySettings !== undefined) {
       const end = (result: unknown) => {
         this.#awaitedBlock = undefined;
-        if (result !== "watched-key-changed" && !(result instanceof AbortingError)) {
+        if (!(result instanceof AbortingError)) {
           work.applySettings?.();
         }
       };
@@ -226,31 +242,14 @@ export class Session {
   }
 }
 
-function plansOf(work: Work): readonly Plan[] {
-  return work.type === "block" ? work.plans : [work];
-}
-
 function replyTo(work: Work, result: JobResult, protocol: ProtocolVersion): Reply {
-  if (result === "watched-key-changed") {
-    return NULL_ARRAY[protocol];
-  }
   if (work.type !== "block") {
     return Array.isArray(result) ? (result[0] ?? null) : result;
   }
   if (!Array.isArray(result)) {
-    return abortError(result);
+    return result === WATCHED_KEY_CHANGED ? NULL_ARRAY[protocol] : abortError(result);
   }
   return work.isWatched ? result.slice(1) : result;
-}
-
-function usedKeysOf(plans: readonly Plan[]): CommandReport["keys"] {
-  const used: { key: string; kind: string }[] = [];
-  for (const plan of plans) {
-    for (const { keys, kind } of plan.type === "keys" ? plan.steps : []) {
-      keys.forEach((key) => used.push({ key, kind }));
-    }
-  }
-  return used;
 }
 
 function scriptShaOf({ spec, args }: CommandLookup): CommandReport["scriptSha"] {
@@ -269,10 +268,10 @@ function statusOf(reply: Reply): CommandStatus {
 function replyTypeOf(work: Work): ReplyType | undefined {
   if (work.type === "block") {
     const mayRead = (plan: Plan) =>
-      plan.type !== "keys" || plan.steps.some(({ kind }) => kind === "read");
+      plan.type === "keys" ? plan.kind === "read" : plan.type !== "reply";
     return !work.isWatched && work.plans.some(mayRead) ? "*" : undefined;
   }
-  const isShort = work.type === "keys" && work.steps.length <= MAX_CONCURRENT_OPERATIONS;
+  const isShort = work.type === "keys" && work.keys.length <= MAX_CONCURRENT_OPERATIONS;
   return isShort ? undefined : work.replyType;
 }
 
@@ -282,9 +281,14 @@ function replyTypeOf(work: Work): ReplyType | undefined {
  * applied, and no other command was in progress.
  */
 function toErrorReply(
-  { message, cause, mayHaveApplied }: StoreFailure,
-  { isPipelined, isLoading }: { isPipelined: boolean; isLoading: boolean },
+  cause: unknown,
+  {
+    mayHaveApplied,
+    isPipelined,
+    isLoading,
+  }: Record<"mayHaveApplied" | "isPipelined" | "isLoading", boolean>,
 ): ReplyError {
+  const message = cause instanceof DndError ? cause.message : "Internal error; see the log";
   const label = hasCode(cause, "storage-full") ? "storage-full: " : "";
   const reason = label + toText(Buffer.from(message));
   if (mayHaveApplied) {

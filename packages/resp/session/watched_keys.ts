@@ -1,4 +1,4 @@
-// WATCH, as an optimistic lock. It notes the version of each key, and EXEC compares them within its
+// WATCH, as optimistic concurrency control. It notes the version of each key, and EXEC compares them within its
 // own transaction. A deleted key keeps a version, so one that was created and deleted has changed.
 // An expiry makes no new version, so it is also noted whether the key existed.
 import { onKeys, type Plan } from "../commands/command.ts";
@@ -22,7 +22,7 @@ export class WatchedKeys {
       this.bytes += key.length + KEY_BYTES;
     }
 
-    const plan = onKeys({
+    return onKeys({
       keys,
       kind: "read",
       needs: "version",
@@ -30,9 +30,9 @@ export class WatchedKeys {
         added.forEach((key) => this.#states.set(key, stateOf(key, workspace)));
         return OK;
       },
+      // A watched key may guard others. A read of those that overtook WATCH could miss a change.
+      isBarrier: true,
     });
-    // A watched key may guard others. A read of those that overtook WATCH could miss a change.
-    return { ...plan, isBarrier: true };
   }
 
   /** Returns the plan that has to precede the commands of EXEC. */

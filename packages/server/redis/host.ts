@@ -165,16 +165,16 @@ export class ConnectionHost implements Host {
   }
 
   #recordActivity(report: CommandReport): void {
-    const { name, keys, durationMs, queuedMs, sizeBytes, contention, lockWait } = report;
+    const { name, accesses, durationMs, queuedMs, sizeBytes, contention, lockWait } = report;
     const { activity } = this.#context.core;
     this.#clientName = report.clientName;
-    for (const { key, kind } of keys) {
-      activity.countKey(key, kind === "read");
+    for (const { keys, kind } of accesses) {
+      keys.forEach((key) => activity.countKey(key, kind === "read"));
     }
     if (activity.isNotable(durationMs)) {
       const outcome = {
         command: name.toUpperCase(),
-        key: keys[0]?.key,
+        key: accesses[0]?.keys[0],
         scriptSha: report.scriptSha?.(),
         sizeBytes,
         queuedMs,
