@@ -18,3 +18,9 @@ export async function directorySize(directory: string): Promise<number> {
   }
   return bytes;
 }
+
+/** Returns 0 for a file that is missing, or cannot be measured. */
+export async function fileBytes(file: string): Promise<number> {
+  const stats = await stat(file).catch(() => undefined);
+  return stats?.size ?? 0;
+}

@@ -51,18 +51,8 @@ export async function linkOrCopy(file: string, target: string): Promise<void> {
 }
 
 /** Like `readFile`, into the next buffer of a ring. */
-export async function readInto(ring: BufferRing, file: string): Promise<Buffer> {
-  await using handle = await open(file, "r");
-  const buffer = ring.next((await handle.stat()).size);
-  let length = 0;
-  while (length < buffer.length) {
-    const { bytesRead } = await handle.read(buffer, length, buffer.length - length, null);
-    if (bytesRead === 0) {
-      break;
-    }
-    length += bytesRead;
-  }
-  return buffer.subarray(0, length);
+export function readInto(ring: BufferRing, file: string): Promise<Buffer> {
+  return readFile(file, { buffer: (bytes) => ring.next(bytes) });
 }
 
 /**

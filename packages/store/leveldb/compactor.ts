@@ -4,7 +4,7 @@
 // A call of `compactRange` cannot be interrupted, delays `close()`, and temporarily needs as much
 // space as the live data that it rewrites. The key space is therefore compacted in chunks.
 // Their boundaries come from LevelDB's list of tables, because a scan cannot see deleted rows.
-import { performance, type TaskList } from "@dnd/async";
+import { performance, sleepInBackground, type TaskList, type WorkContext } from "@dnd/async";
 import type { ClassicLevel } from "classic-level";
 import { AFTER_ALL_ROWS, BEFORE_ALL_ROWS } from "./level.ts";
 import type { Sizes } from "./sizes.ts";
@@ -25,6 +25,17 @@ const MAX_PART_OF_FREE_SPACE = 0.1;
 
 /** The period over which the task's rate is measured. Under load, chunks are minutes apart. */
 const RATE_WINDOW_MS = 10 * 60_000;
+
+const PAUSE_POLL_INTERVAL_MS = 100;
+
+/**
+ * The longest that a compaction waits between chunks for other tasks, such as a transfer. A chunk
+ * slows requests down for seconds, and the pacer would throttle the transfer because of that.
+ */
+const MAX_CHUNK_DELAY_MS = 5 * 60_000;
+
+/** The tasks that a compaction does not wait for. They are not urgent, and can take very long. */
+const HOUSEKEEPING_KINDS = ["cache-load", "compaction", "scrub", "sweep", "table-check"];
 
 /** A line of the `leveldb.sstables` property: ` 17:2048['first' @ 5 : 1 .. 'last' @ 9 : 1]`. */
 const TABLE_PATTERN = /^ \d+:(?<bytes>\d+)\['(?<firstName>.*?)' @ \d+ : \d+ \.\. '/gm;
@@ -107,6 +118,25 @@ export async function compact(level: ClassicLevel, options: CompactionOptions): 
     await flushWriteBuffer(level);
   }
   return true;
+}
+
+/** Pauses between two chunks. It ends early if the requests stop, or once `isUrgent` says so. */
+export async function pauseAfterChunk(
+  { pacer, tasks }: WorkContext,
+  durationMs: number,
+  isUrgent: () => Promise<boolean>,
+): Promise<void> {
+  const startedAt = performance.now();
+  const isYielding = () =>
+    performance.now() - startedAt < MAX_CHUNK_DELAY_MS &&
+    tasks.isAnyAdvancing({ except: HOUSEKEEPING_KINDS });
+  const isOver = () => {
+    const pauseMs = pacer.pauseAfterHousekeeping(durationMs);
+    return pauseMs === 0 || (performance.now() - startedAt >= pauseMs && !isYielding());
+  };
+  while (!isOver() && !(await isUrgent())) {
+    await sleepInBackground(PAUSE_POLL_INTERVAL_MS);
+  }
 }
 
 /** Makes LevelDB write its log to a table, and delete the files that it no longer needs. */

@@ -11,9 +11,10 @@
 // reserve. A compaction that runs out of space leaves its output behind. LevelDB deletes those
 // *unused tables* only at the end of the next open, which needs space, so they are deleted here.
 import { randomBytes } from "node:crypto";
-import { readdir, rm, stat, truncate, writeFile } from "node:fs/promises";
+import { readdir, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { performance } from "@dnd/async";
+import { performance, Semaphore } from "@dnd/async";
+import { fileBytes } from "../directory/directory_size.ts";
 import { diskFullError } from "../store_error.ts";
 import { listByNumber, readManifest } from "./format/manifest.ts";
 import { MIB, type Sizes } from "./sizes.ts";
@@ -53,7 +54,7 @@ export class DiskSpace {
   #estimatedDataBytes = 0;
   /** The size of the reserve file. Undefined if it is unknown. */
   #reserveBytes: number | undefined;
-  #lastResize = Promise.resolve();
+  readonly #resizes = new Semaphore(1);
   #lastAmple: { availableBytes: number; measuredAt: number } | undefined;
 
   constructor(directory: string, sizes: Sizes, isDatabaseClosed: () => boolean) {
@@ -155,7 +156,7 @@ export class DiskSpace {
    * its space is free, so a concurrent commit could measure too early and report a full disk.
    */
   #resizeReserve(bytes: number): Promise<void> {
-    const resize = async () => {
+    return this.#resizes.run(async () => {
       try {
         await resizeFile(this.#reserveFile, bytes);
       } catch (error) {
@@ -167,9 +168,7 @@ export class DiskSpace {
       } finally {
         this.#reserveBytes = undefined;
       }
-    };
-    this.#lastResize = this.#lastResize.then(resize, resize);
-    return this.#lastResize;
+    });
   }
 
   async #hasSpaceForLog(reclaimableBytes = 0): Promise<boolean> {
@@ -232,12 +231,6 @@ function* randomChunks(bytes: number): Generator<Buffer> {
   for (let offset = 0; offset < bytes; offset += MIB) {
     yield randomBytes(Math.min(MIB, bytes - offset));
   }
-}
-
-/** Returns 0 for a missing file. */
-async function fileBytes(file: string): Promise<number> {
-  const stats = await stat(file).catch(() => undefined);
-  return stats?.size ?? 0;
 }
 
 async function totalBytes(files: string[]): Promise<number> {

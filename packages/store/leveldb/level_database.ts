@@ -1,7 +1,7 @@
 // Row-level access to LevelDB. A failed read or write passes through `#fail`, which records
 // corruption for `recovery/database_recovery.ts` and converts the error into a DndError.
-import { DndError, hasCode } from "@dnd/api";
-import { performance, sleepInBackground, type TaskList, type WorkContext } from "@dnd/async";
+import { DndError } from "@dnd/api";
+import { performance, type TaskList, type WorkContext } from "@dnd/async";
 import { ClassicLevel } from "classic-level";
 import type {
   Database,
@@ -20,10 +20,11 @@ import { directorySize } from "../directory/directory_size.ts";
 import type { StoreDirectory } from "../directory/store_directory.ts";
 import type { TemporaryDirectory } from "../directory/temporary_directory.ts";
 import { hasSoundFiles, needsRecovery } from "../model/health.ts";
+import { assertInvariant } from "../model/invariant.ts";
 import type { StorePosition, WitnessStorage } from "../model/position.ts";
 import { closedError } from "../store_error.ts";
 import { CompactionScheduler } from "./compaction_scheduler.ts";
-import { assertWritable, compact, flushWriteBuffer } from "./compactor.ts";
+import { assertWritable, compact, flushWriteBuffer, pauseAfterChunk } from "./compactor.ts";
 import { DiskSpace } from "./disk_space.ts";
 import {
   AFTER_ALL_ROWS,
@@ -36,7 +37,7 @@ import {
 } from "./level.ts";
 import { LevelSnapshots } from "./level_snapshots.ts";
 import { LogTracker } from "./log_tracker.ts";
-import { RotationSchedule, StandIn } from "./manifest_rotation.ts";
+import { ManifestRotation } from "./manifest_rotation.ts";
 import { PointReader } from "./point_reader.ts";
 import { DatabaseRecovery, type DatabaseRecoveryOptions } from "./recovery/database_recovery.ts";
 import { verifyTables } from "./recovery/file_check.ts";
@@ -47,17 +48,6 @@ import { completeSwap } from "./staged_files.ts";
 
 /** For this long after a commit, a write skips its test for a stalled disk. See `write`. */
 const RECENT_COMMIT_MS = 5;
-
-const PAUSE_POLL_INTERVAL_MS = 100;
-
-/**
- * The longest that a compaction waits between chunks for other tasks, such as a transfer. A chunk
- * slows requests down for seconds, and the pacer would throttle the transfer because of that.
- */
-const MAX_CHUNK_DELAY_MS = 5 * 60_000;
-
-/** The tasks that a compaction does not wait for. They are not urgent, and can take very long. */
-const HOUSEKEEPING_KINDS = ["cache-load", "compaction", "scrub", "sweep", "table-check"];
 
 /** Where the data lives. Free space is managed only for a `directory`. */
 export type DatabaseLocation =
@@ -95,14 +85,12 @@ export class LevelDatabase implements Database {
   readonly #logTracker: LogTracker | undefined;
   /** Each promise resolves when its scan has released the tables that it reads. */
   readonly #openScans = new Set<Promise<void>>();
-  readonly #rotationSchedule: RotationSchedule | undefined;
+  readonly #rotation: ManifestRotation | undefined;
   /** Resolves when the running swap or rotation has reopened the database, or has failed to. */
   #reopening: Promise<void> | undefined;
-  /** Set while a rotation is prepared or carried out. A recovery or a swap discards it. */
-  #standIn: StandIn | undefined;
-  #lastRotation = Promise.resolve();
   #swapCount = 0;
   #lastCommitAt = -Infinity;
+  #isWriting = false;
   #isMeasuring = false;
   #isClosed = false;
 
@@ -118,14 +106,21 @@ export class LevelDatabase implements Database {
       this.#diskSpace = new DiskSpace(this.#directory.path, sizes, () => level.status === "closed");
       this.#logTracker = new LogTracker(location.directory, sizes, () => this.#flushWriteBuffer());
     }
-    this.snapshots =
-      location.type === "caller-supplied"
-        ? location.snapshots
-        : new LevelSnapshots(this, location.directory.path, sizes);
-    this.#rotationSchedule =
-      location.type === "caller-supplied"
-        ? undefined
-        : new RotationSchedule(location.directory.path);
+    if (location.type === "caller-supplied") {
+      this.snapshots = location.snapshots;
+    } else {
+      const snapshots = new LevelSnapshots(this, location.directory.path, sizes);
+      this.snapshots = snapshots;
+      this.#rotation = new ManifestRotation(location.directory.path, snapshots, {
+        canReopen: () =>
+          this.#openScans.size === 0 &&
+          this.#reopening === undefined &&
+          hasSoundFiles(this.recovery.health),
+        flushLog: () => this.flushLog(),
+        releaseLog: () => this.#releaseLog(),
+        reopen: () => this.#delayReads(this.recovery.reopen()).catch((error) => this.#fail(error)),
+      });
+    }
 
     this.witness = new Witness(
       location.type === "caller-supplied" ? location.witness : this.#directory?.witnessFile,
@@ -159,7 +154,7 @@ export class LevelDatabase implements Database {
     }
     await this.#completeSwap();
     this.hasUncheckedFiles = (await this.recovery.open()).hasUncheckedFiles;
-    await this.#rotationSchedule?.recordOpen();
+    await this.#rotation?.recordOpen();
     await this.#compactions.load();
     await this.#measureData({ isLogEmpty: true });
     if (this.#directory !== undefined) {
@@ -169,7 +164,7 @@ export class LevelDatabase implements Database {
 
   getSync(rowName: string): Buffer | undefined {
     try {
-      const standIn = this.#reopening && this.#standIn;
+      const standIn = this.#reopening && this.#rotation?.standIn;
       return standIn === undefined ? getRowSync(this.#level, rowName) : standIn.getSync(rowName);
     } catch (error) {
       this.#fail(error);
@@ -208,11 +203,13 @@ export class LevelDatabase implements Database {
   }
 
   async write(rowWrites: RowWrite[], sizes: WriteSizes): Promise<void> {
+    assertInvariant(!this.#isWriting, "writes are numbered, and so run one at a time");
     const counterRows = this.#compactions.recordWrite(sizes);
     this.#diskSpace?.recordWrite(sizes.addedBytes);
     // Pass encodings only to a caller's database, whose defaults may differ. They slow every row.
     const rowOptions = this.#location.type === "caller-supplied" ? ROW_ENCODING : undefined;
 
+    this.#isWriting = true;
     try {
       // If this write may start a new log, test the disk first by writing the witness. LevelDB
       // holds its mutex while it creates a log. If the disk stalled at that moment, synchronous
@@ -223,7 +220,7 @@ export class LevelDatabase implements Database {
       }
 
       const rows = [...rowWrites, ...counterRows, ...this.witness.nextCommitRows()];
-      this.#standIn?.recordWrites(rows);
+      this.#rotation?.standIn?.recordWrites(rows);
       await writeBatch(this.#level, rows, { sync: this.#sync, rowOptions });
       await this.#logTracker?.verify(rows);
       this.witness.recordCommit();
@@ -231,6 +228,8 @@ export class LevelDatabase implements Database {
     } catch (error) {
       this.recovery.record("write-failed");
       this.#fail(error);
+    } finally {
+      this.#isWriting = false;
     }
   }
 
@@ -318,11 +317,8 @@ export class LevelDatabase implements Database {
     return this.#compactions.runIfDue(context);
   }
 
-  rotateManifestIfDue(whilePaused: WhilePaused): Promise<void> {
-    const rotation = this.#rotateIfDue(whilePaused);
-    // Keep the promise for `close()` to await, without the failure, which goes to the caller.
-    this.#lastRotation = rotation.catch(() => undefined);
-    return rotation;
+  async rotateManifestIfDue(whilePaused: WhilePaused): Promise<void> {
+    await this.#rotation?.runIfDue(whilePaused);
   }
 
   /** Like {@linkcode Database.diskUsage}, but without the reserve file. */
@@ -350,7 +346,8 @@ export class LevelDatabase implements Database {
         sizes: this.#sizes,
         tasks: work.tasks,
         availableBytes: () => this.availableBytes(),
-        pauseAfter: (durationMs) => this.#pauseCompaction(work, durationMs),
+        pauseAfter: (durationMs) =>
+          pauseAfterChunk(work, durationMs, async () => this.#isClosed || this.isFull()),
         mayContinue: async () =>
           filesId === this.filesId && this.#canCompact(level as ClassicLevel),
         waitForOpenScans: () => Promise.all(this.#openScans),
@@ -394,7 +391,7 @@ export class LevelDatabase implements Database {
     }
 
     this.#isClosed = true;
-    await this.#lastRotation;
+    await this.#rotation?.ended;
     await this.#releaseLog();
     const isHealthy = hasSoundFiles(this.recovery.health);
     await this.#level.close();
@@ -423,66 +420,11 @@ export class LevelDatabase implements Database {
   }
 
   async #recover(whileClosed: () => Promise<void>): Promise<void> {
-    this.#standIn = undefined;
+    assertInvariant(!this.#isWriting, "the database is reopened only between writes");
+    this.#rotation?.abandon();
     await this.#releaseLog();
     await this.recovery.recover(whileClosed).catch((error: unknown) => this.#fail(error));
-    await this.#rotationSchedule?.recordOpen();
-  }
-
-  /** Reopens the database if its manifest has grown large. See manifest_rotation.ts. */
-  async #rotateIfDue(whilePaused: WhilePaused): Promise<void> {
-    const { snapshots } = this;
-    const schedule = this.#rotationSchedule;
-    if (!(snapshots instanceof LevelSnapshots) || (await schedule?.isDue()) !== true) {
-      return;
-    }
-    // Do not reopen during a scan or on a nearly full disk. The scan or the open could fail.
-    const canReopen = () =>
-      this.#openScans.size === 0 &&
-      this.#reopening === undefined &&
-      hasSoundFiles(this.recovery.health);
-    if (!(await snapshots.hasRoom()) || !canReopen()) {
-      return;
-    }
-
-    schedule?.recordAttempt();
-    const standIn = new StandIn();
-    this.#standIn = standIn;
-    const reopen = async () => {
-      await this.#releaseLog();
-      if (this.#standIn === standIn && canReopen()) {
-        await this.#delayReads(this.recovery.reopen()).catch((error) => this.#fail(error));
-        await schedule?.recordOpen();
-      }
-    };
-    try {
-      // Flush before the snapshot, because the stand-in has to copy and replay the log.
-      await this.flushLog();
-      await snapshots.lend(whilePaused, async (directory) => {
-        await standIn.open(directory);
-        try {
-          // Flush again while commits go on. Otherwise they would wait for the replay of the log.
-          await this.flushLog();
-          await whilePaused(reopen);
-        } finally {
-          await standIn.close();
-        }
-      });
-    } catch (cause) {
-      // Ignore the error if a swap or a recovery has changed the files meanwhile. Both reopen the
-      // database, and so replace the manifest too.
-      if (this.#standIn !== standIn) {
-        return;
-      }
-
-      const reason = hasCode(cause, "invalid-argument")
-        ? "the file system has no hard links. Restart now and then instead"
-        : (cause as Error).message;
-      const message = `Cannot replace LevelDB's manifest, which keeps growing: ${reason}`;
-      throw new DndError("storage-failed", message, { cause });
-    } finally {
-      this.#standIn = undefined;
-    }
+    await this.#rotation?.recordOpen();
   }
 
   async #completeSwap(): Promise<void> {
@@ -549,21 +491,6 @@ export class LevelDatabase implements Database {
       // Keep the last measurement. The database is being closed or reopened.
     } finally {
       this.#isMeasuring = false;
-    }
-  }
-
-  /** Pauses between two chunks. It ends early if the requests stop or the disk becomes full. */
-  async #pauseCompaction({ pacer, tasks }: WorkContext, durationMs: number): Promise<void> {
-    const startedAt = performance.now();
-    const isYielding = () =>
-      performance.now() - startedAt < MAX_CHUNK_DELAY_MS &&
-      tasks.isAnyAdvancing({ except: HOUSEKEEPING_KINDS });
-    const isOver = () => {
-      const pauseMs = pacer.pauseAfterHousekeeping(durationMs);
-      return pauseMs === 0 || (performance.now() - startedAt >= pauseMs && !isYielding());
-    };
-    while (!isOver() && !this.#isClosed && !(await this.isFull())) {
-      await sleepInBackground(PAUSE_POLL_INTERVAL_MS);
     }
   }
 

@@ -4,7 +4,7 @@ import { existsSync, realpathSync } from "node:fs";
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join, sep } from "node:path";
 import { DndError, invalidArgument } from "@dnd/api";
-import { type Pacer, setImmediate } from "@dnd/async";
+import { type Pacer, Semaphore } from "@dnd/async";
 import { BufferRing } from "../buffer_ring.ts";
 import type {
   CommitPause,
@@ -25,12 +25,7 @@ import { SNAPSHOTS_DIRECTORY } from "../directory/store_directory.ts";
 import { listByNumber } from "./format/manifest.ts";
 import type { DatabaseRecovery } from "./recovery/database_recovery.ts";
 import type { Sizes } from "./sizes.ts";
-import {
-  DamagedFileError,
-  isSnapshotFile,
-  verifySnapshotFile,
-  writeSnapshot,
-} from "./snapshot_files.ts";
+import { DamagedFileError, isSnapshotFile, verifyFile, writeSnapshot } from "./snapshot_files.ts";
 import { createStagingDirectory, removeStagingDirectory, swapFiles } from "./staged_files.ts";
 
 const NO_HARD_LINK_CODES = ["EXDEV", "EPERM", "ENOTSUP", "ENOSYS"];
@@ -52,7 +47,7 @@ export class LevelSnapshots implements DatabaseSnapshots {
   readonly #path: string;
   readonly #sizes: Sizes;
   /** Snapshots are created one at a time, so that none links files during a rotation. */
-  #lastCreation: Promise<unknown> = Promise.resolve();
+  readonly #creations = new Semaphore(1);
 
   constructor(database: Source, path: string, sizes: Sizes) {
     this.#database = database;
@@ -83,7 +78,7 @@ export class LevelSnapshots implements DatabaseSnapshots {
         if (!isSnapshotFile(name)) {
           throw invalidArgument(`The file ${JSON.stringify(name)} is no part of a store`);
         }
-        await verify(name, content, pacer);
+        await verifyFile(name, content, pacer);
         await writeFile(join(location, name), content, { flag: "wx", flush: true });
       },
       swap: () => swapFiles(this.#path),
@@ -133,7 +128,7 @@ export class LevelSnapshots implements DatabaseSnapshots {
     const directory = this.#newTemporaryPath();
     const pause: CommitPause = (run) => whilePaused(() => run(NO_DIGEST_CACHE));
 
-    return this.#inTurn(async () => {
+    return this.#creations.run(async () => {
       try {
         await claimDirectory(directory);
         await this.#writeFiles(directory, pause);
@@ -148,13 +143,6 @@ export class LevelSnapshots implements DatabaseSnapshots {
 
   #newTemporaryPath(): string {
     return join(this.#path, SNAPSHOTS_DIRECTORY, randomUUID());
-  }
-
-  #inTurn(run: () => Promise<void>): Promise<void> {
-    const turn = this.#lastCreation.then(run);
-    // Keep a failure out of the chain, or all later turns would fail. The caller still gets it.
-    this.#lastCreation = turn.catch(() => undefined);
-    return turn;
   }
 
   #writeFiles(directory: string, pause: CommitPause): Promise<void> {
@@ -172,7 +160,7 @@ export class LevelSnapshots implements DatabaseSnapshots {
     await claimDirectory(directory).catch((error: unknown) => this.#fail(error, filesId));
 
     try {
-      await this.#inTurn(() => this.#writeFiles(directory, pause));
+      await this.#creations.run(() => this.#writeFiles(directory, pause));
       return await finish();
     } catch (error) {
       await remove(directory);
@@ -223,22 +211,8 @@ async function readVerified(
   pacer: Pacer,
 ): Promise<Buffer> {
   const content = await readInto(ring, join(directory, name));
-  await verify(name, content, pacer);
+  await verifyFile(name, content, pacer);
   return content;
-}
-
-async function verify(name: string, content: Buffer, pacer: Pacer): Promise<void> {
-  const steps = verifySnapshotFile(name, content)[Symbol.iterator]();
-  while (true) {
-    const step = await pacer.run(async () => steps.next());
-    if (step.done === true) {
-      return;
-    }
-    if (!step.value) {
-      throw new DamagedFileError(name);
-    }
-    await new Promise((resolve) => setImmediate(resolve));
-  }
 }
 
 function remove(path: string): Promise<void> {

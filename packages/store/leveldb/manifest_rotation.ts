@@ -6,14 +6,16 @@
 //
 // Writes and asynchronous reads wait for the reopening, but a synchronous read cannot. It goes to a
 // *stand-in*: a snapshot that is opened beforehand, overlaid with the rows written since.
-import { stat } from "node:fs/promises";
 import { join } from "node:path";
+import { DndError, hasCode } from "@dnd/api";
 import { performance } from "@dnd/async";
 import { ClassicLevel } from "classic-level";
-import type { RowWrite } from "../database.ts";
+import type { RowWrite, WhilePaused } from "../database.ts";
+import { fileBytes } from "../directory/directory_size.ts";
 import { assertInvariant } from "../model/invariant.ts";
 import { DIAGNOSTIC_FILE, readManifestName } from "./format/manifest.ts";
 import { getRowSync } from "./level.ts";
+import type { LevelSnapshots } from "./level_snapshots.ts";
 import { MIB } from "./sizes.ts";
 
 /** The manifest's size above which a rotation is due. The pause of a rotation grows with it. */
@@ -23,46 +25,107 @@ const MAX_DIAGNOSTIC_BYTES = 16 * MIB;
 /** The least time between two attempts, because even one that is given up flushes the log. */
 const RETRY_DELAY_MS = 60_000;
 
-/** Decides when a database is due to be reopened. */
-export class RotationSchedule {
+interface RotatedDatabase {
+  canReopen(): boolean;
+  flushLog(): Promise<void>;
+  releaseLog(): Promise<void>;
+  reopen(): Promise<void>;
+}
+
+/** Reopens a database when its manifest has grown large. */
+export class ManifestRotation {
+  /** Set while a rotation is prepared or carried out. */
+  standIn: StandIn | undefined;
+  /** Resolves when the latest rotation has ended. Its failure goes only to its caller. */
+  ended: Promise<void> = Promise.resolve();
   readonly #directory: string;
+  readonly #snapshots: LevelSnapshots;
+  readonly #database: RotatedDatabase;
   /** The manifest's size after the last open. It lists every table, so it may already be large. */
   #freshManifestBytes = 0;
   #nextCheckAt = 0;
 
-  constructor(directory: string) {
+  constructor(directory: string, snapshots: LevelSnapshots, database: RotatedDatabase) {
     this.#directory = directory;
+    this.#snapshots = snapshots;
+    this.#database = database;
   }
 
   /** Measures the new manifest, which must double before a rotation. Call it after every open. */
   async recordOpen(): Promise<void> {
-    this.#freshManifestBytes = (await this.#measure()).manifestBytes;
+    this.#freshManifestBytes = await this.#manifestBytes();
   }
 
-  async isDue(): Promise<boolean> {
-    if (performance.now() < this.#nextCheckAt) {
-      return false;
+  runIfDue(whilePaused: WhilePaused): Promise<void> {
+    const rotation = this.#runIfDue(whilePaused);
+    this.ended = rotation.catch(() => undefined);
+    return rotation;
+  }
+
+  /** Gives up a running rotation, because a recovery or a swap is about to change the files. */
+  abandon(): void {
+    this.standIn = undefined;
+  }
+
+  async #runIfDue(whilePaused: WhilePaused): Promise<void> {
+    const database = this.#database;
+    // Do not reopen during a scan or on a nearly full disk. The scan or the open could fail.
+    if (!(await this.#isDue()) || !(await this.#snapshots.hasRoom()) || !database.canReopen()) {
+      return;
     }
 
-    const { manifestBytes, diagnosticBytes } = await this.#measure();
-    const limitBytes = Math.max(MAX_MANIFEST_BYTES, 2 * this.#freshManifestBytes);
-    return manifestBytes > limitBytes || diagnosticBytes > MAX_DIAGNOSTIC_BYTES;
-  }
-
-  recordAttempt(): void {
     this.#nextCheckAt = performance.now() + RETRY_DELAY_MS;
+    const standIn = new StandIn();
+    this.standIn = standIn;
+    const reopen = async () => {
+      await database.releaseLog();
+      if (this.standIn === standIn && database.canReopen()) {
+        await database.reopen();
+        await this.recordOpen();
+      }
+    };
+    try {
+      // Flush before the snapshot, because the stand-in has to copy and replay the log.
+      await database.flushLog();
+      await this.#snapshots.lend(whilePaused, async (directory) => {
+        await standIn.open(directory);
+        try {
+          // Flush again while commits go on. Otherwise they would wait for the replay of the log.
+          await database.flushLog();
+          await whilePaused(reopen);
+        } finally {
+          await standIn.close();
+        }
+      });
+    } catch (cause) {
+      // Ignore the error if a swap or a recovery has changed the files meanwhile. Both reopen the
+      // database, and so replace the manifest too.
+      if (this.standIn !== standIn) {
+        return;
+      }
+
+      const reason = hasCode(cause, "invalid-argument")
+        ? "the file system has no hard links. Restart now and then instead"
+        : (cause as Error).message;
+      const message = `Cannot replace LevelDB's manifest, which keeps growing: ${reason}`;
+      throw new DndError("storage-failed", message, { cause });
+    } finally {
+      this.standIn = undefined;
+    }
   }
 
-  async #measure(): Promise<{ manifestBytes: number; diagnosticBytes: number }> {
-    const sizeOf = async (name: string) => (await stat(join(this.#directory, name))).size;
+  async #isDue(): Promise<boolean> {
+    return (
+      performance.now() >= this.#nextCheckAt &&
+      ((await this.#manifestBytes()) > Math.max(MAX_MANIFEST_BYTES, 2 * this.#freshManifestBytes) ||
+        (await fileBytes(join(this.#directory, DIAGNOSTIC_FILE))) > MAX_DIAGNOSTIC_BYTES)
+    );
+  }
+
+  async #manifestBytes(): Promise<number> {
     // A file that cannot be measured counts as empty. The scrub and the next open report damage.
-    const [manifestBytes, diagnosticBytes] = await Promise.all([
-      readManifestName(this.#directory)
-        .then((name) => (name === undefined ? 0 : sizeOf(name)))
-        .catch(() => 0),
-      sizeOf(DIAGNOSTIC_FILE).catch(() => 0),
-    ]);
-    return { manifestBytes, diagnosticBytes };
+    const name = await readManifestName(this.#directory).catch(() => undefined);
+    return name === undefined ? 0 : fileBytes(join(this.#directory, name));
   }
 }
 

@@ -13,11 +13,11 @@ import { DiskLevel } from "./disk_level.ts";
 import { type Level, rootCause, ROW_ENCODING } from "./level.ts";
 import { type DatabaseOptions, LevelDatabase } from "./level_database.ts";
 import { type Sizes, sizesFor } from "./sizes.ts";
+import { measureVolume } from "./volume.ts";
 
 export type { Level };
 export { openDamagedSnapshot } from "./recovery/damaged_snapshot.ts";
 export { isSnapshotFile } from "./snapshot_files.ts";
-import { measureVolume } from "./volume.ts";
 
 interface OpenOptions extends Pick<DatabaseOptions, "expectedSnapshot"> {
   sync?: boolean;

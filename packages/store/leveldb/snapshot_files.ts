@@ -10,7 +10,7 @@ import { existsSync } from "node:fs";
 import { link, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { DndError } from "@dnd/api";
-import { setImmediate } from "@dnd/async";
+import { nextIteration, type Pacer } from "@dnd/async";
 import { DIGEST_CACHE_FILE, saveDigestCache } from "../directory/digest_cache.ts";
 import { FORMAT_FILE, writeFormatFile } from "../directory/format_version.ts";
 import { WITNESS_FILE } from "../directory/witness_file.ts";
@@ -65,14 +65,28 @@ export function isDatabaseFile(name: string): boolean {
 }
 
 /**
- * Checks a table, a log or a manifest in short steps, and yields false for damage. The other files
- * are checked when the snapshot is opened.
+ * Checks a table, a log or a manifest in short slices. The other files are checked when the
+ * snapshot is opened.
+ *
+ * @throws {DamagedFileError}
  */
-export function verifySnapshotFile(name: string, content: Buffer): Iterable<boolean> {
-  if (name.endsWith(".ldb")) {
-    return verifyTable(content);
+export async function verifyFile(name: string, content: Buffer, pacer?: Pacer): Promise<void> {
+  if (!NUMBERED_FILE_PATTERN.test(name)) {
+    return;
   }
-  return NUMBERED_FILE_PATTERN.test(name) ? verifyLog(content) : [];
+
+  const slices = name.endsWith(".ldb") ? verifyTable(content) : verifyLog(content);
+  const checkSlice = async () => slices.next();
+  while (true) {
+    const { done, value: isIntact } = await (pacer?.run(checkSlice) ?? checkSlice());
+    if (done === true) {
+      return;
+    }
+    if (!isIntact) {
+      throw new DamagedFileError(name);
+    }
+    await nextIteration();
+  }
 }
 
 /**
@@ -105,7 +119,7 @@ export async function writeSnapshot(
 
   for (const [index, name] of files.logs.entries()) {
     const content = (await readFile(join(target, name))).subarray(0, logSizes[index]);
-    await checkLog(name, content);
+    await verifyFile(name, content);
     // Remove the link first, or the write would go to the log of the open database.
     await rm(join(target, name));
     await create(name, content);
@@ -147,7 +161,7 @@ async function linkFiles(source: string, target: string, linked: Set<string>): P
     // Accept the files only if the manifest has not grown. LevelDB extends it before deleting a
     // file, so the set is then complete, and a missing file is damage.
     if ((await stat(join(source, manifest.name))).size === manifest.bytes.length) {
-      await checkLog(manifest.name, manifest.bytes);
+      await verifyFile(manifest.name, manifest.bytes);
       if (missing !== undefined) {
         throw new DamagedFileError(missing);
       }
@@ -167,14 +181,5 @@ async function linkIfExists(file: string, target: string): Promise<boolean> {
       return false;
     }
     throw error;
-  }
-}
-
-async function checkLog(name: string, content: Buffer): Promise<void> {
-  for (const isIntact of verifyLog(content)) {
-    if (!isIntact) {
-      throw new DamagedFileError(name);
-    }
-    await new Promise((resolve) => setImmediate(resolve));
   }
 }

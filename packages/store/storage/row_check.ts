@@ -8,6 +8,7 @@
 import type { Pacer } from "@dnd/async";
 import { BUCKETS_PER_PARTITION } from "@dnd/protocol";
 import type { Database, Row } from "../database.ts";
+import { assertInvariant } from "../model/invariant.ts";
 import { closedError } from "../store_error.ts";
 import { Digests } from "./digests.ts";
 import { type CorruptedRow, decodeRow, rowCountOf, VALUE_AND_INDEX_RANGE } from "./row_layout.ts";
@@ -60,7 +61,9 @@ export class RowCheck {
     const rowCount = rowCountOf(this.#expected.counts);
 
     while (fraction >= 1 || this.#checkedRowCount < fraction * rowCount) {
-      const page = await this.#nextPage;
+      const reading = this.#nextPage;
+      const page = await reading;
+      assertInvariant(reading === this.#nextPage, "each page of rows is checked once");
       if (this.#isClosed) {
         throw closedError();
       }

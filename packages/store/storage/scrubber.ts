@@ -9,7 +9,7 @@
 // A large store remembers its last scrub across restarts, and resumes one after a clean shutdown.
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { Priority, WorkContext } from "@dnd/async";
+import { type Priority, Semaphore, type WorkContext } from "@dnd/async";
 import { bucketOf, type Entry, type EntryHeader } from "@dnd/protocol";
 import { prependChecksum, verifyChecksum } from "../checksum.ts";
 import { type Database, type Row, successorOf } from "../database.ts";
@@ -48,8 +48,8 @@ const MIN_LARGE_KEYS = 10_000;
  */
 const MAX_GROWTH_FACTOR = 2;
 
-/** A step checks a part of a file or one page of rows, and leaves no iterator open. */
-type Steps = AsyncGenerator<void>;
+/** A slice checks a part of a file or one page of rows, and leaves no iterator open. */
+type Slices = AsyncGenerator<void>;
 
 interface Progress {
   /** When the last scrub ended, in milliseconds since the Unix epoch. Absent if one is needed. */
@@ -79,10 +79,10 @@ export class Scrubber {
   readonly #options: ScrubberOptions;
   #progress: Progress = { latestExpiry: 0 };
   #savedProgress: Progress = { latestExpiry: 0 };
-  #lastSave = Promise.resolve();
-  #lastSlice: Promise<unknown> = Promise.resolve();
+  /** Runs the slices, and with them the saves, one at a time. */
+  readonly #turns = new Semaphore(1);
   /** The periodic scrub, while one is running. */
-  #steps: Steps | undefined;
+  #slices: Slices | undefined;
   #periodicComparison: RowComparison | undefined;
   #immediateComparison: RowComparison | undefined;
   #mustRestart = false;
@@ -121,15 +121,14 @@ export class Scrubber {
         this.#periodicComparison = new RowComparison(saved.comparison);
       }
       if (this.#database.hasUncheckedFiles) {
-        this.#steps = this.#verifyFiles();
+        this.#slices = this.#verifyFiles();
       }
     }
   }
 
   /** Saves the progress, after the last commit. Never rejects. */
   async close(): Promise<void> {
-    await this.#lastSlice;
-    await this.#abandonSteps();
+    await this.#turns.run(() => this.#abandonSlices());
     await this.#save(this.#mustRestart ? undefined : this.#periodicComparison?.save());
   }
 
@@ -154,11 +153,7 @@ export class Scrubber {
     this.#progress.endedAt = undefined;
     this.#immediateComparison = new RowComparison();
     try {
-      const steps = this.#checkRows(this.#immediateComparison);
-      let step = await steps.next();
-      while (!step.done) {
-        step = await steps.next();
-      }
+      await Array.fromAsync(this.#checkRows(this.#immediateComparison));
     } finally {
       this.#immediateComparison = undefined;
     }
@@ -166,10 +161,7 @@ export class Scrubber {
 
   /** Advances the periodic scrub by one paced slice. Resolves to false if it had nothing to do. */
   runSliceIfDue(): Promise<boolean> {
-    const slice = this.#lastSlice.then(() => this.#runSliceIfDue());
-    // Keep a failure out of the chain, or all later slices would fail. The caller still gets it.
-    this.#lastSlice = slice.catch(() => undefined);
-    return slice;
+    return this.#turns.run(() => this.#runSliceIfDue());
   }
 
   async #runSliceIfDue(): Promise<boolean> {
@@ -182,17 +174,17 @@ export class Scrubber {
     if (this.#mustRestart) {
       this.#mustRestart = false;
       this.#periodicComparison = undefined;
-      await this.#abandonSteps();
+      await this.#abandonSlices();
     }
 
     const isDue = Math.abs(clock.now() - (this.#progress.endedAt ?? Infinity)) >= SCRUB_INTERVAL_MS;
     const hasWork =
-      (isDue || this.#steps !== undefined) && !isUnrecoverable(this.#database.recovery.health);
+      (isDue || this.#slices !== undefined) && !isUnrecoverable(this.#database.recovery.health);
     if (hasWork) {
-      await pacer.run(() => this.#runStep(), { priority: this.priority, signal });
+      await pacer.run(() => this.#runSlice(), { priority: this.priority, signal });
     } else {
       this.#areRowsUrgent = false;
-      await this.#abandonSteps();
+      await this.#abandonSlices();
     }
 
     const { endedAt, latestExpiry } = this.#progress;
@@ -205,24 +197,24 @@ export class Scrubber {
     return hasWork;
   }
 
-  async #runStep(): Promise<void> {
-    // Keep the generator only if this step succeeds, because one that has thrown cannot continue.
+  async #runSlice(): Promise<void> {
+    // Keep the generator only if this slice succeeds, because one that has thrown cannot continue.
     // After a failure, a new generator resumes at the comparison's cursor.
-    const steps = this.#steps ?? this.#scrub();
-    this.#steps = undefined;
+    const slices = this.#slices ?? this.#scrub();
+    this.#slices = undefined;
 
-    if (!(await steps.next()).done) {
-      this.#steps = steps;
+    if (!(await slices.next()).done) {
+      this.#slices = slices;
     }
   }
 
   /** Ends the generator, so that its `finally` block removes the scrub from the task list. */
-  async #abandonSteps(): Promise<void> {
-    await this.#steps?.return(undefined);
-    this.#steps = undefined;
+  async #abandonSlices(): Promise<void> {
+    await this.#slices?.return(undefined);
+    this.#slices = undefined;
   }
 
-  async *#scrub(): Steps {
+  async *#scrub(): Slices {
     this.#progress.endedAt = undefined;
     if (this.#periodicComparison === undefined) {
       yield* this.#verifyFiles();
@@ -239,12 +231,12 @@ export class Scrubber {
     }
   }
 
-  async *#verifyFiles(): Steps {
+  async *#verifyFiles(): Slices {
     yield* this.#database.verifyFiles(this.#options.tasks);
     this.#hasUncheckedFiles = false;
   }
 
-  async *#checkRows(comparison: RowComparison): Steps {
+  async *#checkRows(comparison: RowComparison): Slices {
     const { lt } = VALUE_AND_INDEX_RANGE;
     const addPage = (rows: DecodedRow[], end: string) =>
       this.#options.writer.betweenCommits(async () => comparison.addPage(rows, end));
@@ -302,7 +294,7 @@ export class Scrubber {
    * Compares the two rows of each key in these buckets. It scans all row names, because the
    * buckets' index ranges would not show a value that has lost its index row.
    */
-  async *#checkBuckets(buckets: ReadonlySet<number>): Steps {
+  async *#checkBuckets(buckets: ReadonlySet<number>): Slices {
     const database = this.#database;
     const { writer } = this.#options;
 
@@ -334,7 +326,7 @@ export class Scrubber {
     return path !== undefined && isLarge ? join(path, SCRUB_PROGRESS_FILE) : undefined;
   }
 
-  #save(comparison?: SavedComparison): Promise<void> {
+  async #save(comparison?: SavedComparison): Promise<void> {
     const file = this.#progressFile;
     if (file !== undefined) {
       this.#savedProgress = { ...this.#progress };
@@ -345,9 +337,8 @@ export class Scrubber {
       };
       const content = prependChecksum(Buffer.from(JSON.stringify(saved)));
       // Ignore a failed write, as on a full disk. At worst, the scrub starts over after a restart.
-      this.#lastSave = this.#lastSave.then(() => writeFile(file, content)).catch(() => undefined);
+      await writeFile(file, content).catch(() => undefined);
     }
-    return this.#lastSave;
   }
 
   async #purgeEarlyTombstone({ key, version }: Entry | EntryHeader): Promise<void> {

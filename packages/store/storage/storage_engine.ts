@@ -1,4 +1,4 @@
-// Assembles the parts behind a `VersionedMap`, and owns their lifecycle and background work:
+// Assembles the parts behind a `VersionedMap`, and keeps them consistent with its rows:
 //
 //     RecordReader         the read path
 //     GroupCommit          the write path, which also updates the KeyCounter and the DigestTracker
@@ -9,24 +9,16 @@
 //     GarbageCollector     expiry and tombstone purging
 //     Scrubber             the background search for corruption
 //     Snapshots            copies of the files, for backups and new replicas
+//     Maintenance          runs the background work of all these
 import type { EventEmitter } from "node:events";
 import process from "node:process";
 import { DndError } from "@dnd/api";
-import {
-  clearInterval,
-  Pacer,
-  performance,
-  resultWithin,
-  setImmediate,
-  setInterval,
-  sleepInBackground,
-  SLICE_MS,
-  type WorkContext,
-} from "@dnd/async";
+import { setImmediate, type WorkContext } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import type { Database, StagedFiles } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
-import { hasSoundFiles, isUnrecoverable, mayHaveLostRows, needsRecovery } from "../model/health.ts";
+import { hasSoundFiles, isUnrecoverable, mayHaveLostRows } from "../model/health.ts";
+import { assertInvariant } from "../model/invariant.ts";
 import { closedError } from "../store_error.ts";
 import { CacheLoader } from "./cache/cache_loader.ts";
 import { RecordCache } from "./cache/record_cache.ts";
@@ -38,6 +30,7 @@ import { IndexLookup } from "./index_lookup.ts";
 import { IndexScanner } from "./index_scanner.ts";
 import { KeyCounter } from "./key_counter.ts";
 import { repairKey } from "./key_repair.ts";
+import { Maintenance } from "./maintenance.ts";
 import type { BackgroundTask, MapEvents } from "./map_events.ts";
 import { PrefixCache } from "./prefix_cache.ts";
 import { RecordReader } from "./record_reader.ts";
@@ -46,20 +39,8 @@ import type { KeyChange } from "./row_layout.ts";
 import { Scrubber } from "./scrubber.ts";
 import { Snapshots } from "./snapshots.ts";
 
-const MAINTENANCE_INTERVAL_MS = 1000;
-
-/** How long `close()` waits for the maintenance of a map that may be short-lived. */
-const MAX_CLOSING_WORK_MS = 1000;
-
-/** The largest store that the first pass compacts. A larger one would outlast that wait. */
-const MAX_FIRST_COMPACTION_BYTES = 32 * 1024 * 1024;
-
-type CollectorStep = "expire" | "purge";
-
 /** Why rows may have changed outside a commit. `digestCache` is absent if the swap failed. */
 type RowChange = { cause: "reopen" | "loss" } | { cause: "swap"; digestCache?: Uint8Array };
-
-type Job = BackgroundTask | CollectorStep | "snapshots";
 
 /** Stores versioned records in an open database. */
 export class StorageEngine {
@@ -72,6 +53,7 @@ export class StorageEngine {
   readonly cache: RecordCache;
   readonly cacheLoader: CacheLoader;
   readonly prefixCache: PrefixCache;
+  readonly maintenance: Maintenance;
   /** Receives each commit's changes. A change that bypasses this advances the digests' epoch. */
   onWritten: ((changes: KeyChange[]) => void) | undefined;
   readonly #index: IndexLookup;
@@ -82,11 +64,6 @@ export class StorageEngine {
   /** The partitions in whose index a scan has missed rows, since the database was opened. */
   readonly #mismatchedPartitions = new Set<number>();
   readonly #closing = new AbortController();
-  readonly #runningJobs = new Map<Job, Promise<void>>();
-  readonly #lastCollection = { expire: Promise.resolve(), purge: Promise.resolve() };
-  #maintenanceTimer: NodeJS.Timeout | undefined;
-  /** The maintenance that runs right after the open. Set only for a map that may be short-lived. */
-  #firstPass: Promise<void> | undefined;
   #isSwapping = false;
   #closed: Promise<void> | undefined;
 
@@ -186,36 +163,35 @@ export class StorageEngine {
       },
     });
 
-    const shared = { ...work, writer: this.writer, clock, signal: this.#closing.signal };
-    this.#garbageCollector = new GarbageCollector({
-      ...shared,
-      database,
-      digestTracker: this.digestTracker,
-    });
-    this.snapshots = new Snapshots({
-      ...shared,
-      database,
-      reader: this.reader,
-      digestTracker: this.digestTracker,
-      onLoss: (partitions) => this.#reportLoss(partitions),
-    });
+    const { reader, writer, keyCounter, digestTracker } = this;
+    const { signal } = this.#closing;
+    const parts = { ...work, database, reader, writer, keyCounter, digestTracker, clock, signal };
+    this.#garbageCollector = new GarbageCollector(parts);
+    this.snapshots = new Snapshots({ ...parts, onLoss: (lost) => this.#reportLoss(lost) });
     this.cacheLoader = new CacheLoader(cache, {
-      ...shared,
-      database,
+      ...parts,
       scanner,
-      reader: this.reader,
-      keyCounter: this.keyCounter,
-      digestTracker: this.digestTracker,
       repairKey: (key) => repair(key),
     });
     this.#scrubber = new Scrubber(database, {
-      ...shared,
-      reader: this.reader,
-      keyCounter: this.keyCounter,
+      ...parts,
       onEarlyExpiry: (key) => {
         this.digestTracker.recordLoss(key, { isIndexRowLost: false });
         events.emit("earlyExpiry", partitionOf(key));
       },
+    });
+    this.maintenance = new Maintenance({
+      ...parts,
+      snapshots: this.snapshots,
+      cacheLoader: this.cacheLoader,
+      garbageCollector: this.#garbageCollector,
+      scrubber: this.#scrubber,
+      onTick: () => {
+        cache.sampleReads();
+        this.prefixCache.evict();
+        this.digestTracker.retry();
+      },
+      onFailure: (task, error) => this.#reportFailure(task, error),
     });
   }
 
@@ -249,51 +225,9 @@ export class StorageEngine {
     }
   }
 
-  /**
-   * @param options.mayBeShortLived whether the map could be closed before the first periodic run
-   *   every time, as in a command-line tool. It then makes a first pass at once.
-   */
-  startMaintenance({ mayBeShortLived }: { mayBeShortLived: boolean }): void {
-    if (mayBeShortLived) {
-      this.#garbageCollector.expectShortLife();
-      this.#firstPass = this.#runFirstPass();
-    }
-
-    this.#maintenanceTimer = setInterval(() => {
-      this.cache.sampleReads();
-      this.prefixCache.evict();
-      this.digestTracker.retry();
-      this.#startJob("recovery", () => this.#runTask("recovery", () => this.#checkRecentWrites()));
-      this.#startJob("snapshots", () =>
-        this.#runTask("garbage-collection", () => this.snapshots.enforceLimits()),
-      );
-      // Run these as separate jobs, because each can take minutes and would delay the others.
-      this.#startJob("expire", async () => {
-        await this.#collectGarbage("expire");
-        this.#startJob("purge", () => this.#collectGarbage("purge"));
-      });
-      this.#startJob("cache-load", () =>
-        this.#runTask("cache-load", () => this.cacheLoader.runIfDue()),
-      );
-      this.#startJob("scrub", () => this.#scrubInBackground());
-      this.#startJob("compaction", () => this.#runTask("compaction", () => this.#reclaimSpace()));
-    }, MAINTENANCE_INTERVAL_MS);
-    this.#maintenanceTimer.unref();
-  }
-
-  /** Collects garbage, and completes the scrub if one is due. */
-  async runMaintenance(): Promise<void> {
-    await this.#collectGarbage("expire");
-    await this.#collectGarbage("purge");
-    await this.#runTask("scrub", async () => {
-      while (await this.#scrubber.runSliceIfDue()) {
-        await new Promise((resolve) => setImmediate(resolve));
-      }
-    });
-  }
-
   /** Replaces the database's files and digests with a snapshot's. Commits must be paused. */
   async swap(files: StagedFiles, digestCache: Uint8Array): Promise<void> {
+    assertInvariant(this.writer.isPaused, "the files are swapped between two commits");
     const { epoch } = this.digestTracker;
     // Stop the cache from reporting keys as absent. Reads resume on the new files, which have more
     // keys, before the cache is cleared.
@@ -383,91 +317,6 @@ export class StorageEngine {
     }
   }
 
-  async #checkRecentWrites(): Promise<void> {
-    if (!(await this.database.areRecentWritesIntact())) {
-      await this.writer.flush();
-    }
-  }
-
-  /** Rotates the manifest and then compacts. In parallel, the reopen would stop the compaction. */
-  async #reclaimSpace(): Promise<void> {
-    await this.database.rotateManifestIfDue((run) => this.writer.whilePaused(run));
-    await this.database.reclaimSpace(this.#work);
-  }
-
-  /** Starts a periodic job, unless its previous run is still going on. */
-  #startJob(name: Job, run: () => Promise<void>): void {
-    void this.#runJob(name, run);
-  }
-
-  /** Like {@linkcode #startJob}, but resolves when the job has ended, with or without success. */
-  #runJob(name: Job, run: () => Promise<void>): Promise<void> {
-    // Ignore a failure: the job has emitted `backgroundError`, and its next run tries again.
-    const end = () => void this.#runningJobs.delete(name);
-    const job = this.#runningJobs.get(name) ?? run().then(end, end);
-    this.#runningJobs.set(name, job);
-    return job;
-  }
-
-  /** Frees what has expired or was deleted in earlier runs of the application. */
-  async #runFirstPass(): Promise<void> {
-    await this.#runJob("expire", () => this.#collectGarbage("expire"));
-
-    if ((this.database.snapshots?.estimatedBytes ?? 0) <= MAX_FIRST_COMPACTION_BYTES) {
-      // Use a new pacer, which sees no requests and never pauses. `close()` would wait for pauses.
-      const work = { ...this.#work, pacer: new Pacer() };
-      await this.#runJob("compaction", () =>
-        this.#runTask("compaction", () => this.database.reclaimSpace(work)),
-      );
-    }
-  }
-
-  /**
-   * Purges long overdue tombstones as a short-lived map closes. Such a map never has the hour of
-   * uptime that other purges wait for, so that the application can replicate tombstones first.
-   */
-  async #finishMaintenance(): Promise<void> {
-    await this.#firstPass;
-    this.#garbageCollector.allowPurgeOfOverdue();
-    await this.#collectGarbage("purge");
-  }
-
-  #collectGarbage(step: CollectorStep): Promise<void> {
-    // Wait for the previous run, because runs must not overlap. Its own caller handles its error.
-    const previousRun = this.#lastCollection[step].catch(() => undefined);
-
-    this.#lastCollection[step] = previousRun.then(async () => {
-      // Trigger a pending recovery with an empty commit. Only commits run the recovery, and a node
-      // that is not ready receives no writes, so it would otherwise never recover.
-      if (needsRecovery(this.database.recovery.health)) {
-        await this.#runTask("recovery", () => this.writer.flush());
-      }
-      await this.#runTask("garbage-collection", () => this.#garbageCollector[step]());
-    });
-    return this.#lastCollection[step];
-  }
-
-  async #scrubInBackground(): Promise<void> {
-    // Suspend the scrub during a recovery, or it would delay the node's readiness.
-    const isRecovering = () =>
-      this.digestTracker.isRebuilding || needsRecovery(this.database.recovery.health);
-    const startedAt = performance.now();
-    try {
-      while (!isRecovering() && (await this.#scrubber.runSliceIfDue())) {
-        const isHousekeeping = this.#scrubber.priority === "housekeeping";
-        const pauseMs = isHousekeeping ? this.#work.pacer.pauseAfterHousekeeping(SLICE_MS) : 0;
-        // Sleep even for 0 ms, on a timer that does not keep the process alive. With a read always
-        // in flight, a script that has not closed its map could not exit.
-        await sleepInBackground(pauseMs);
-      }
-    } catch (error) {
-      this.#reportFailure("scrub", error as Error);
-      // Back off for as long as this run took. File verification starts over after a failure, so
-      // immediate retries would read a failing disk continuously.
-      await sleepInBackground(performance.now() - startedAt);
-    }
-  }
-
   /** Emits `corruption` for the whole store, or a process warning if there is no listener. */
   #reportCorruption(): void {
     if (!this.#events.emit("corruption", undefined)) {
@@ -478,16 +327,7 @@ export class StorageEngine {
     }
   }
 
-  /** Runs a background task. A failure is emitted, unless closing caused it, and rethrown. */
-  async #runTask(task: BackgroundTask, run: () => Promise<void>): Promise<void> {
-    try {
-      await run();
-    } catch (error) {
-      this.#reportFailure(task, error as Error);
-      throw error;
-    }
-  }
-
+  /** Emits the failure of a background task, unless closing caused it. */
   #reportFailure(task: BackgroundTask, error: Error): void {
     if (!this.writer.isClosed) {
       this.#events.emit("backgroundError", { task, error });
@@ -495,9 +335,10 @@ export class StorageEngine {
   }
 
   async #close(): Promise<void> {
-    clearInterval(this.#maintenanceTimer);
-    if (this.#firstPass !== undefined) {
-      await resultWithin(this.#finishMaintenance(), MAX_CLOSING_WORK_MS);
+    const finishing = this.maintenance.stop();
+    // Await only unfinished work. Otherwise the writer closes in this tick.
+    if (finishing !== undefined) {
+      await finishing;
     }
     this.#closing.abort(closedError());
     await this.writer.close();

@@ -11,7 +11,7 @@
 import { randomBytes } from "node:crypto";
 import { clearTimeout, setTimeout } from "@dnd/async";
 import { prependChecksum, verifyChecksum } from "../../checksum.ts";
-import type { Row, RowWrite } from "../../database.ts";
+import type { RowWrite } from "../../database.ts";
 import {
   type DataLoss,
   parseId,
@@ -19,10 +19,11 @@ import {
   type WitnessStorage,
 } from "../../model/position.ts";
 import { type Level, ROW_ENCODING } from "../level.ts";
+import { scanSnapshot } from "../scan.ts";
 
 const ID_ROW = "c/id";
 const COMMIT_PREFIX = "c/commit/";
-const AFTER_COMMIT_ROWS = "c/commit0";
+const COMMIT_RANGE = { gte: COMMIT_PREFIX, lt: "c/commit0" };
 const INVALID_ID = "invalid";
 const EMPTY = Buffer.alloc(0);
 
@@ -101,7 +102,8 @@ export class Witness {
     await (this.#saveTimer === undefined ? this.#lastSave.catch(() => undefined) : this.touch());
 
     const [idContent] = (await level.getMany([ID_ROW], ROW_ENCODING)) as (Buffer | undefined)[];
-    this.#commitRows = await readCommitRows(level);
+    const pages = await Array.fromAsync(scanSnapshot(level, COMMIT_RANGE, { isReadToEnd: true }));
+    this.#commitRows = pages.flat().map(([name]) => name);
 
     const id = idContent?.toString() ?? "";
     const numbers = this.#commitRows.map((name) => Number(name.slice(COMMIT_PREFIX.length)) || 0);
@@ -241,20 +243,4 @@ function createId(previousId?: string): string {
 
 function encodeRecord(record: WitnessRecord): Buffer {
   return prependChecksum(Buffer.from(JSON.stringify(record).padEnd(RECORD_CHARACTERS)));
-}
-
-async function readCommitRows(level: Level): Promise<string[]> {
-  const iterator = level.iterator({ gte: COMMIT_PREFIX, lt: AFTER_COMMIT_ROWS, ...ROW_ENCODING });
-  const names: string[] = [];
-  try {
-    while (true) {
-      const rows = (await iterator.nextv(100)) as Row[];
-      if (rows.length === 0) {
-        return names;
-      }
-      names.push(...rows.map(([name]) => name));
-    }
-  } finally {
-    await iterator.close();
-  }
 }
