@@ -50,14 +50,14 @@ const PACKAGE_FILES = [
   "server/services/list",
   "server/services/watch/watch",
   "store/incoming_snapshot",
-  "store/leveldb/compaction_scheduler",
+  "store/leveldb/space/compaction_scheduler",
   "store/leveldb/log_tracker",
   "store/leveldb/manifest_rotation",
   "store/leveldb/recovery/*",
   "store/salvage",
   "store/storage/cache/cache_loader",
-  "store/storage/row_check",
-  "store/storage/scrubber",
+  "store/storage/integrity/row_check",
+  "store/storage/integrity/scrubber",
   "store/storage/snapshots",
 ];
 
@@ -72,7 +72,7 @@ const FULL_SUITE_FILES = [
   "server/node/long_work",
   "server/redis/topology",
   "server/services/list",
-  "store/leveldb/compaction_scheduler",
+  "store/leveldb/space/compaction_scheduler",
   "store/leveldb/manifest_rotation",
   "store/storage/cache/cache_loader",
 ];

@@ -18,7 +18,7 @@ import { createDirectory, digestsOf, numberedKeys, waitUntil } from "./_test_uti
 import { PRIVATE_DIRECTORY_MODE } from "./directory/durable_files.ts";
 import { WITNESS_FILE } from "./directory/witness_file.ts";
 import type { IncomingSnapshot } from "./incoming_snapshot.ts";
-import { MIN_RESERVE_BYTES } from "./leveldb/disk_space.ts";
+import { MIN_RESERVE_BYTES } from "./leveldb/space/disk_space.ts";
 import { PointReader } from "./leveldb/point_reader.ts";
 import type { LiveEntry } from "./model/entry.ts";
 import { VersionedMap } from "./versioned_map.ts";

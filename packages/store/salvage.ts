@@ -8,7 +8,7 @@ import { Pacer } from "@dnd/async";
 import { BUCKET_COUNT, bucketOf, BUCKETS_PER_PARTITION, type Entry } from "@dnd/protocol";
 import { openDamagedSnapshot } from "./leveldb/open_database.ts";
 import { isCounted } from "./model/header.ts";
-import { RowCheck, type RowDamage, type RowSource } from "./storage/row_check.ts";
+import { RowCheck, type RowDamage, type RowSource } from "./storage/integrity/row_check.ts";
 import { decodeRow, indexRange, valueRange } from "./storage/row_layout.ts";
 
 const WHOLE_SCAN = { isReadToEnd: true };

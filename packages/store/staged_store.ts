@@ -22,7 +22,7 @@ import { assertInvariant } from "./model/invariant.ts";
 import type { StorePosition } from "./model/position.ts";
 import type { Digests } from "./storage/digests.ts";
 import type { MapEvents } from "./storage/map_events.ts";
-import { RowCheck } from "./storage/row_check.ts";
+import { RowCheck } from "./storage/integrity/row_check.ts";
 import { StorageEngine } from "./storage/storage_engine.ts";
 import type { Mutation } from "./storage/write_group.ts";
 

@@ -4,12 +4,12 @@
 //     dnd.lock    the lock against a second open      directory_lock.ts
 //     witness     the store's id and last commit      ../leveldb/recovery/witness.ts
 //     checkpoint  the digests, while it is closed     digest_cache.ts
-//     scrub       the progress of the scrub           ../storage/scrubber.ts
-//     reserve     space to give up on a full disk     ../leveldb/disk_space.ts
+//     scrub       the progress of the scrub           ../storage/integrity/scrubber.ts
+//     reserve     space to give up on a full disk     ../leveldb/space/disk_space.ts
 //     *.log.held  the logs, while it is being opened  ../leveldb/recovery/held_logs.ts
 //     lost/       the originals of damaged files      ../leveldb/recovery/file_check.ts
 //     snapshots/  those that are being streamed       ../storage/snapshots.ts
-//     staged/     a snapshot that is being received   ../leveldb/staged_files.ts
+//     staged/     a snapshot that is being received   ../leveldb/snapshots/staged_files.ts
 import { chmod, type FileHandle, open } from "node:fs/promises";
 import { DndError } from "@dnd/api";
 import { openFailedError } from "../store_error.ts";

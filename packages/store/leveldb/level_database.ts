@@ -23,9 +23,9 @@ import { hasSoundFiles, needsRecovery } from "../model/health.ts";
 import { assertInvariant } from "../model/invariant.ts";
 import type { StorePosition, WitnessStorage } from "../model/position.ts";
 import { closedError } from "../store_error.ts";
-import { CompactionScheduler } from "./compaction_scheduler.ts";
-import { assertWritable, compact, flushWriteBuffer, pauseAfterChunk } from "./compactor.ts";
-import { DiskSpace } from "./disk_space.ts";
+import { CompactionScheduler } from "./space/compaction_scheduler.ts";
+import { assertWritable, compact, flushWriteBuffer, pauseAfterChunk } from "./space/compactor.ts";
+import { DiskSpace } from "./space/disk_space.ts";
 import {
   AFTER_ALL_ROWS,
   BEFORE_ALL_ROWS,
@@ -35,7 +35,7 @@ import {
   ROW_ENCODING,
   writeBatch,
 } from "./level.ts";
-import { LevelSnapshots } from "./level_snapshots.ts";
+import { LevelSnapshots } from "./snapshots/level_snapshots.ts";
 import { LogTracker } from "./log_tracker.ts";
 import { ManifestRotation } from "./manifest_rotation.ts";
 import { PointReader } from "./point_reader.ts";
@@ -44,7 +44,7 @@ import { verifyTables } from "./recovery/file_check.ts";
 import { Witness } from "./recovery/witness.ts";
 import { scanPages, scanSnapshot } from "./scan.ts";
 import type { Sizes } from "./sizes.ts";
-import { completeSwap } from "./staged_files.ts";
+import { completeSwap } from "./snapshots/staged_files.ts";
 
 /** For this long after a commit, a write skips its test for a stalled disk. See `write`. */
 const RECENT_COMMIT_MS = 5;

@@ -11,7 +11,7 @@ import { expect } from "chai";
 import { copyStore } from "../_test_damage.ts";
 import { createDirectory, MODULE_URL } from "../_test_utils.ts";
 import { VersionedMap } from "../versioned_map.ts";
-import { DiskSpace } from "./disk_space.ts";
+import { DiskSpace } from "./space/disk_space.ts";
 import { LogTracker } from "./log_tracker.ts";
 import type { Witness } from "./recovery/witness.ts";
 

@@ -15,7 +15,7 @@ import { fileBytes } from "../directory/directory_size.ts";
 import { assertInvariant } from "../model/invariant.ts";
 import { DIAGNOSTIC_FILE, readManifestName } from "./format/manifest.ts";
 import { getRowSync } from "./level.ts";
-import type { LevelSnapshots } from "./level_snapshots.ts";
+import type { LevelSnapshots } from "./snapshots/level_snapshots.ts";
 import { MIB } from "./sizes.ts";
 
 /** The manifest's size above which a rotation is due. The pause of a rotation grows with it. */

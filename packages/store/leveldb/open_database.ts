@@ -13,11 +13,11 @@ import { DiskLevel } from "./disk_level.ts";
 import { type Level, rootCause, ROW_ENCODING } from "./level.ts";
 import { type DatabaseOptions, LevelDatabase } from "./level_database.ts";
 import { type Sizes, sizesFor } from "./sizes.ts";
-import { measureVolume } from "./volume.ts";
+import { measureVolume } from "./space/volume.ts";
 
 export type { Level };
 export { openDamagedSnapshot } from "./recovery/damaged_snapshot.ts";
-export { isSnapshotFile } from "./snapshot_files.ts";
+export { isSnapshotFile } from "./snapshots/snapshot_files.ts";
 
 interface OpenOptions extends Pick<DatabaseOptions, "expectedSnapshot"> {
   sync?: boolean;

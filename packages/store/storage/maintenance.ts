@@ -18,7 +18,7 @@ import type { DigestTracker } from "./digest_tracker.ts";
 import type { GarbageCollector } from "./garbage_collector.ts";
 import type { GroupCommit } from "./group_commit.ts";
 import type { BackgroundTask } from "./map_events.ts";
-import type { Scrubber } from "./scrubber.ts";
+import type { Scrubber } from "./integrity/scrubber.ts";
 import type { Snapshots } from "./snapshots.ts";
 
 const MAINTENANCE_INTERVAL_MS = 1000;

@@ -1,5 +1,5 @@
-// Takes snapshots between two commits, checks their rows (row_check.ts), and limits those that are
-// being streamed to a reader.
+// Takes snapshots between two commits, checks their rows (integrity/row_check.ts), and limits those
+// that are being streamed to a reader.
 //
 // A snapshot keeps tables on disk that compactions have since replaced, so an abandoned one would
 // slowly fill the disk. The store therefore revokes a stream instead of trusting its reader.
@@ -18,7 +18,7 @@ import type { DigestTracker } from "./digest_tracker.ts";
 import type { Digests } from "./digests.ts";
 import type { GroupCommit } from "./group_commit.ts";
 import type { RecordReader } from "./record_reader.ts";
-import { mismatchedPartitions, RowCheck } from "./row_check.ts";
+import { mismatchedPartitions, RowCheck } from "./integrity/row_check.ts";
 
 const MAX_STREAMS = 3;
 const MAX_SILENCE_MS = 60_000;

@@ -29,14 +29,14 @@ import { GroupCommit } from "./group_commit.ts";
 import { IndexLookup } from "./index_lookup.ts";
 import { IndexScanner } from "./index_scanner.ts";
 import { KeyCounter } from "./key_counter.ts";
-import { repairKey } from "./key_repair.ts";
+import { repairKey } from "./integrity/key_repair.ts";
 import { Maintenance } from "./maintenance.ts";
 import type { BackgroundTask, MapEvents } from "./map_events.ts";
 import { PrefixCache } from "./prefix_cache.ts";
 import { RecordReader } from "./record_reader.ts";
-import { mismatchedPartitions, RowCheck } from "./row_check.ts";
+import { mismatchedPartitions, RowCheck } from "./integrity/row_check.ts";
 import type { KeyChange } from "./row_layout.ts";
-import { Scrubber } from "./scrubber.ts";
+import { Scrubber } from "./integrity/scrubber.ts";
 import { Snapshots } from "./snapshots.ts";
 
 /** Why rows may have changed outside a commit. `digestCache` is absent if the swap failed. */

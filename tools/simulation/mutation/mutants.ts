@@ -144,7 +144,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "backdated-delete",
   },
   "a scrub does not start after a jump in time": {
-    file: "store/storage/scrubber.ts",
+    file: "store/storage/integrity/scrubber.ts",
     original: "isClearlyAhead(this.#progress.latestExpiry, clock)",
     replacement: "false",
     caughtBy: "early-expiry",

@@ -15,7 +15,7 @@ import {
 } from "../../model/health.ts";
 import { assertInvariant } from "../../model/invariant.ts";
 import type { DataLoss } from "../../model/position.ts";
-import type { DiskSpace } from "../disk_space.ts";
+import type { DiskSpace } from "../space/disk_space.ts";
 import {
   AFTER_ALL_ROWS,
   BEFORE_ALL_ROWS,

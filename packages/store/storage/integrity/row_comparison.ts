@@ -8,15 +8,15 @@
 // its rows that lie behind the cursor. A commit that goes uncounted only costs a closer look.
 import { crc32 } from "node:zlib";
 import { BUCKET_COUNT, bucketOf, type Entry, type EntryHeader } from "@dnd/protocol";
-import { sortsBefore } from "../database.ts";
-import { hasValue } from "../model/header.ts";
+import { sortsBefore } from "../../database.ts";
+import { hasValue } from "../../model/header.ts";
 import {
   indexRow,
   isIndexRow,
   type KeyChange,
   VALUE_AND_INDEX_RANGE,
   valueRow,
-} from "./row_layout.ts";
+} from "../row_layout.ts";
 
 /** Limits `#writtenRows`, which would otherwise grow for as long as the scan is paused. */
 const MAX_WRITTEN_ROWS = 100_000;

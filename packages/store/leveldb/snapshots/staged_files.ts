@@ -11,12 +11,12 @@
 import { existsSync } from "node:fs";
 import { link, mkdir, readdir, rm, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { DIGEST_CACHE_FILE } from "../directory/digest_cache.ts";
-import { PRIVATE_DIRECTORY_MODE, syncDirectory, syncFile } from "../directory/durable_files.ts";
-import { hasSwapMarker, writeFormatFile } from "../directory/format_version.ts";
-import { SCRUB_PROGRESS_FILE, STAGED_DIRECTORY } from "../directory/store_directory.ts";
-import { CURRENT_FILE, listByNumber } from "./format/manifest.ts";
-import { findFileDamage } from "./recovery/file_check.ts";
+import { DIGEST_CACHE_FILE } from "../../directory/digest_cache.ts";
+import { PRIVATE_DIRECTORY_MODE, syncDirectory, syncFile } from "../../directory/durable_files.ts";
+import { hasSwapMarker, writeFormatFile } from "../../directory/format_version.ts";
+import { SCRUB_PROGRESS_FILE, STAGED_DIRECTORY } from "../../directory/store_directory.ts";
+import { CURRENT_FILE, listByNumber } from "../format/manifest.ts";
+import { findFileDamage } from "../recovery/file_check.ts";
 import { isDatabaseFile } from "./snapshot_files.ts";
 
 /** The files that a swap deletes besides LevelDB's, because they describe the old rows. */

@@ -6,7 +6,7 @@ import { Pacer, performance, TaskList } from "@dnd/async";
 import { internalKey } from "@dnd/protocol";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
-import { copyStore, expectRestoredByMerge } from "../_test_damage.ts";
+import { copyStore, expectRestoredByMerge } from "../../_test_damage.ts";
 import {
   createDirectory,
   DAY_MS,
@@ -15,12 +15,12 @@ import {
   numberedKeys,
   openWithoutMaintenance,
   waitUntil,
-} from "../_test_utils.ts";
-import { LevelDatabase } from "../leveldb/level_database.ts";
-import type { LiveEntry } from "../model/entry.ts";
-import { VersionedMap } from "../versioned_map.ts";
+} from "../../_test_utils.ts";
+import { LevelDatabase } from "../../leveldb/level_database.ts";
+import type { LiveEntry } from "../../model/entry.ts";
+import { VersionedMap } from "../../versioned_map.ts";
 import { RowComparison } from "./row_comparison.ts";
-import { indexRow, valueRow } from "./row_layout.ts";
+import { indexRow, valueRow } from "../row_layout.ts";
 
 describe("Scrubber", () => {
   let now: number;

@@ -9,10 +9,10 @@ import {
   expectRestoredByMerge,
   openRawLevel,
   watchCorruption,
-} from "../_test_damage.ts";
-import { collectKeys, createDirectory, indexedKeys } from "../_test_utils.ts";
-import { VersionedMap } from "../versioned_map.ts";
-import { indexRow, valueRange, valueRow } from "./row_layout.ts";
+} from "../../_test_damage.ts";
+import { collectKeys, createDirectory, indexedKeys } from "../../_test_utils.ts";
+import { VersionedMap } from "../../versioned_map.ts";
+import { indexRow, valueRange, valueRow } from "../row_layout.ts";
 
 const GARBAGE = Buffer.from("corrupted");
 

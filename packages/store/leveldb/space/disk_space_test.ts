@@ -17,12 +17,12 @@ import { join } from "node:path";
 import { DndError } from "@dnd/api";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
-import { copyStore, describeWithBothReadPaths } from "../_test_damage.ts";
-import { collectKeys, createDirectory, numberedKeys, waitUntil } from "../_test_utils.ts";
-import { VersionedMap } from "../versioned_map.ts";
+import { copyStore, describeWithBothReadPaths } from "../../_test_damage.ts";
+import { collectKeys, createDirectory, numberedKeys, waitUntil } from "../../_test_utils.ts";
+import { VersionedMap } from "../../versioned_map.ts";
 import { DiskSpace, MIN_RESERVE_BYTES } from "./disk_space.ts";
-import { AFTER_ALL_ROWS, BEFORE_ALL_ROWS } from "./level.ts";
-import { MIB, sizesFor } from "./sizes.ts";
+import { AFTER_ALL_ROWS, BEFORE_ALL_ROWS } from "../level.ts";
+import { MIB, sizesFor } from "../sizes.ts";
 
 const LARGE_VALUE_BYTES = 100_000;
 

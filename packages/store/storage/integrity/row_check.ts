@@ -7,11 +7,11 @@
 // maintained. Unlike the scrub, it reads one moment, so a later write cannot hide damage from it.
 import type { Pacer } from "@dnd/async";
 import { BUCKETS_PER_PARTITION } from "@dnd/protocol";
-import type { Database, Row } from "../database.ts";
-import { assertInvariant } from "../model/invariant.ts";
-import { closedError } from "../store_error.ts";
-import { Digests } from "./digests.ts";
-import { type CorruptedRow, decodeRow, rowCountOf, VALUE_AND_INDEX_RANGE } from "./row_layout.ts";
+import type { Database, Row } from "../../database.ts";
+import { assertInvariant } from "../../model/invariant.ts";
+import { closedError } from "../../store_error.ts";
+import { Digests } from "../digests.ts";
+import { type CorruptedRow, decodeRow, rowCountOf, VALUE_AND_INDEX_RANGE } from "../row_layout.ts";
 
 /** The most corrupted rows that a check keeps. After their repair, the next finds the rest. */
 const MAX_CORRUPTED_ROWS = 10_000;

@@ -11,13 +11,13 @@ import {
   openRawLevel,
   transferSnapshot,
   watchCorruption,
-} from "../_test_damage.ts";
-import { ALL_PARTITIONS, createDirectory, openWithoutMaintenance } from "../_test_utils.ts";
-import { salvageSnapshot } from "../salvage.ts";
-import { VersionedMap } from "../versioned_map.ts";
+} from "../../_test_damage.ts";
+import { ALL_PARTITIONS, createDirectory, openWithoutMaintenance } from "../../_test_utils.ts";
+import { salvageSnapshot } from "../../salvage.ts";
+import { VersionedMap } from "../../versioned_map.ts";
 import { RowCheck } from "./row_check.ts";
-import { indexRow, valueRow } from "./row_layout.ts";
-import type { SnapshotStream } from "./snapshots.ts";
+import { indexRow, valueRow } from "../row_layout.ts";
+import type { SnapshotStream } from "../snapshots.ts";
 
 const newPath = () => join(createDirectory(), "snapshot");
 

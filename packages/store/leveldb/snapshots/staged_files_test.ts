@@ -5,9 +5,9 @@ import { syncBuiltinESMExports } from "node:module";
 import { dirname, join } from "node:path";
 import { mock } from "node:test";
 import { expect } from "chai";
-import { expectExactDigests, readAtOneMoment, transferSnapshot } from "../_test_damage.ts";
-import { ALL_PARTITIONS, createDirectory, openWithoutMaintenance } from "../_test_utils.ts";
-import { VersionedMap } from "../versioned_map.ts";
+import { expectExactDigests, readAtOneMoment, transferSnapshot } from "../../_test_damage.ts";
+import { ALL_PARTITIONS, createDirectory, openWithoutMaintenance } from "../../_test_utils.ts";
+import { VersionedMap } from "../../versioned_map.ts";
 
 /** The contents of files, by their path in the store. */
 type Image = Map<string, Buffer>;

@@ -6,8 +6,8 @@
 // Their boundaries come from LevelDB's list of tables, because a scan cannot see deleted rows.
 import { performance, sleepInBackground, type TaskList, type WorkContext } from "@dnd/async";
 import type { ClassicLevel } from "classic-level";
-import { AFTER_ALL_ROWS, BEFORE_ALL_ROWS } from "./level.ts";
-import type { Sizes } from "./sizes.ts";
+import { AFTER_ALL_ROWS, BEFORE_ALL_ROWS } from "../level.ts";
+import type { Sizes } from "../sizes.ts";
 
 /**
  * The size of a chunk on a full disk, where its compaction must fit into the space that the reserve

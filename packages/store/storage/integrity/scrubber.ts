@@ -11,19 +11,19 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type Priority, Semaphore, type WorkContext } from "@dnd/async";
 import { bucketOf, type Entry, type EntryHeader } from "@dnd/protocol";
-import { prependChecksum, verifyChecksum } from "../checksum.ts";
-import { type Database, type Row, successorOf } from "../database.ts";
-import { SCRUB_PROGRESS_FILE } from "../directory/store_directory.ts";
-import { AGREEMENT_MS, type Clock } from "../model/clock.ts";
-import { hasValue } from "../model/header.ts";
-import { isUnrecoverable } from "../model/health.ts";
-import { assertInvariant } from "../model/invariant.ts";
-import type { StorePosition } from "../model/position.ts";
-import { hasExpiredEarly, HOUR_MS, isClearlyAhead } from "../model/tombstone.ts";
-import type { GroupCommit } from "./group_commit.ts";
-import type { KeyCounter } from "./key_counter.ts";
+import { prependChecksum, verifyChecksum } from "../../checksum.ts";
+import { type Database, type Row, successorOf } from "../../database.ts";
+import { SCRUB_PROGRESS_FILE } from "../../directory/store_directory.ts";
+import { AGREEMENT_MS, type Clock } from "../../model/clock.ts";
+import { hasValue } from "../../model/header.ts";
+import { isUnrecoverable } from "../../model/health.ts";
+import { assertInvariant } from "../../model/invariant.ts";
+import type { StorePosition } from "../../model/position.ts";
+import { hasExpiredEarly, HOUR_MS, isClearlyAhead } from "../../model/tombstone.ts";
+import type { GroupCommit } from "../group_commit.ts";
+import type { KeyCounter } from "../key_counter.ts";
 import { repairKey } from "./key_repair.ts";
-import type { RecordReader } from "./record_reader.ts";
+import type { RecordReader } from "../record_reader.ts";
 import { type DecodedRow, RowComparison, type SavedComparison } from "./row_comparison.ts";
 import {
   decodeRow,
@@ -34,8 +34,8 @@ import {
   rowCountOf,
   VALUE_AND_INDEX_RANGE,
   valueRow,
-} from "./row_layout.ts";
-import type { Decision } from "./write_group.ts";
+} from "../row_layout.ts";
+import type { Decision } from "../write_group.ts";
 
 const SCRUB_INTERVAL_MS = 24 * HOUR_MS;
 

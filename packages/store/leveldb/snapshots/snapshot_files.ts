@@ -11,19 +11,19 @@ import { link, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { DndError } from "@dnd/api";
 import { nextIteration, type Pacer } from "@dnd/async";
-import { DIGEST_CACHE_FILE, saveDigestCache } from "../directory/digest_cache.ts";
-import { FORMAT_FILE, writeFormatFile } from "../directory/format_version.ts";
-import { WITNESS_FILE } from "../directory/witness_file.ts";
-import type { StorePosition } from "../model/position.ts";
+import { DIGEST_CACHE_FILE, saveDigestCache } from "../../directory/digest_cache.ts";
+import { FORMAT_FILE, writeFormatFile } from "../../directory/format_version.ts";
+import { WITNESS_FILE } from "../../directory/witness_file.ts";
+import type { StorePosition } from "../../model/position.ts";
 import {
   CURRENT_FILE,
   listByNumber,
   parseManifest,
   readManifestFile,
   verifyLog,
-} from "./format/manifest.ts";
-import { verifyTable } from "./format/table.ts";
-import { witnessForCopy } from "./recovery/witness.ts";
+} from "../format/manifest.ts";
+import { verifyTable } from "../format/table.ts";
+import { witnessForCopy } from "../recovery/witness.ts";
 
 const STORE_FILES = [FORMAT_FILE, WITNESS_FILE, DIGEST_CACHE_FILE];
 const NUMBERED_FILE_PATTERN = /^(\d{1,20}\.(ldb|log)|MANIFEST-\d{1,20})$/;

@@ -5,12 +5,12 @@
 // The repair runs as a mutation in the write queue. A reader that saw one row before a commit and
 // the other row after it raises a false alarm, and only inside the queue can that be ruled out.
 import type { Entry, EntryHeader } from "@dnd/protocol";
-import type { Database } from "../database.ts";
-import { hasValue, tombstoneOf } from "../model/header.ts";
-import { compareVersions } from "../model/version.ts";
-import type { GroupCommit } from "./group_commit.ts";
-import { decodeIndexRow, decodeRows, decodeValueRow, indexRow, valueRow } from "./row_layout.ts";
-import type { Decision } from "./write_group.ts";
+import type { Database } from "../../database.ts";
+import { hasValue, tombstoneOf } from "../../model/header.ts";
+import { compareVersions } from "../../model/version.ts";
+import type { GroupCommit } from "../group_commit.ts";
+import { decodeIndexRow, decodeRows, decodeValueRow, indexRow, valueRow } from "../row_layout.ts";
+import type { Decision } from "../write_group.ts";
 
 export interface KeyRepairContext {
   database: Database;

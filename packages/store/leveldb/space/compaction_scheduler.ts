@@ -13,8 +13,8 @@ import {
   decodeCounter,
   type RowWrite,
   type WriteSizes,
-} from "../database.ts";
-import { needsRecovery } from "../model/health.ts";
+} from "../../database.ts";
+import { needsRecovery } from "../../model/health.ts";
 
 const DEBT_ROW = "c/debt";
 

@@ -14,10 +14,10 @@ import { randomBytes } from "node:crypto";
 import { readdir, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { performance, Semaphore } from "@dnd/async";
-import { fileBytes } from "../directory/directory_size.ts";
-import { diskFullError } from "../store_error.ts";
-import { listByNumber, readManifest } from "./format/manifest.ts";
-import { MIB, type Sizes } from "./sizes.ts";
+import { fileBytes } from "../../directory/directory_size.ts";
+import { diskFullError } from "../../store_error.ts";
+import { listByNumber, readManifest } from "../format/manifest.ts";
+import { MIB, type Sizes } from "../sizes.ts";
 import { measureVolume } from "./volume.ts";
 
 const RESERVE_FILE = "reserve";

@@ -5,7 +5,7 @@ import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join, sep } from "node:path";
 import { DndError, invalidArgument } from "@dnd/api";
 import { type Pacer, Semaphore } from "@dnd/async";
-import { BufferRing } from "../buffer_ring.ts";
+import { BufferRing } from "../../buffer_ring.ts";
 import type {
   CommitPause,
   Database,
@@ -13,18 +13,18 @@ import type {
   SnapshotFiles,
   StagedFiles,
   WhilePaused,
-} from "../database.ts";
-import { directorySize } from "../directory/directory_size.ts";
+} from "../../database.ts";
+import { directorySize } from "../../directory/directory_size.ts";
 import {
   createDirectories,
   PRIVATE_DIRECTORY_MODE,
   readInto,
   syncDirectory,
-} from "../directory/durable_files.ts";
-import { SNAPSHOTS_DIRECTORY } from "../directory/store_directory.ts";
-import { listByNumber } from "./format/manifest.ts";
-import type { DatabaseRecovery } from "./recovery/database_recovery.ts";
-import type { Sizes } from "./sizes.ts";
+} from "../../directory/durable_files.ts";
+import { SNAPSHOTS_DIRECTORY } from "../../directory/store_directory.ts";
+import { listByNumber } from "../format/manifest.ts";
+import type { DatabaseRecovery } from "../recovery/database_recovery.ts";
+import type { Sizes } from "../sizes.ts";
 import { DamagedFileError, isSnapshotFile, verifyFile, writeSnapshot } from "./snapshot_files.ts";
 import { createStagingDirectory, removeStagingDirectory, swapFiles } from "./staged_files.ts";
 
