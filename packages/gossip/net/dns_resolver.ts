@@ -1,6 +1,6 @@
 import { ADDRCONFIG } from "node:dns";
 import { isIPv6 } from "node:net";
-import { performance } from "@dnd/async";
+import { performance, Semaphore } from "@dnd/async";
 
 /** Short, because a name's addresses change whenever a container restarts. */
 const CACHE_TTL_MS = 10_000;
@@ -30,7 +30,7 @@ export class DnsResolver {
   readonly #lookup: Lookup;
   readonly #outcomes = new Map<string, Outcome>();
   readonly #pendingLookups = new Map<string, Promise<void>>();
-  #lookupQueue: Promise<void> = Promise.resolve();
+  readonly #lookupTurns = new Semaphore(1);
   #waitingCalls = 0;
 
   /** @param family the addresses that the socket can reach */
@@ -95,21 +95,15 @@ export class DnsResolver {
    * of a small pool that the application's own lookups need too.
    */
   #refresh(name: string): Promise<void> {
-    const pending = this.#pendingLookups.get(name);
-    if (pending !== undefined) {
-      return pending;
-    }
-
-    this.#lookupQueue = this.#lookupQueue.then(async () => {
+    const refresh = async () => {
       const outcome = await this.#lookUp(name);
       if (this.#outcomes.size >= MAX_CACHED_NAMES) {
         this.#outcomes.clear();
       }
       this.#outcomes.set(name, outcome);
       this.#pendingLookups.delete(name);
-    });
-    this.#pendingLookups.set(name, this.#lookupQueue);
-    return this.#lookupQueue;
+    };
+    return this.#pendingLookups.getOrInsertComputed(name, () => this.#lookupTurns.run(refresh));
   }
 
   async #lookUp(name: string): Promise<Outcome> {

@@ -187,7 +187,7 @@ export class GossipNode extends EventEmitter<GossipEvents> {
    * @throws {TypeError} if the metadata exceeds 512 bytes as JSON
    */
   async setMetadata(metadata: Metadata): Promise<void> {
-    await this.#engine.call("setMetadata", serializeMetadata(metadata));
+    await this.#engine.call("announce", { metadata: serializeMetadata(metadata) });
   }
 
   /**

@@ -14,7 +14,6 @@ import { UdpSocket } from "../../net/udp_socket.ts";
 import type { Environment, SwimEvent } from "../../swim/environment.ts";
 import type { ShutdownState } from "../../swim/membership/graceful_leave.ts";
 import { Random } from "../../swim/random.ts";
-import type { SavedMember } from "../../swim/saved_membership.ts";
 import { Swim } from "../../swim/swim.ts";
 import type { GossipLogger } from "../logger.ts";
 import type { Seed } from "../member.ts";
@@ -43,6 +42,13 @@ export type EngineEvent =
       readonly message: string;
     };
 
+/** The methods that the main thread calls: the engine's own, and some of the protocol's. */
+export type EngineCalls = Omit<Engine, "swim"> &
+  Pick<
+    Swim,
+    "announce" | "clearSuspicion" | "forget" | "markEstablished" | "rejoin" | "setClusterId"
+  >;
+
 type WarningCode = DatagramErrorCode | "wrong-cluster" | "misdirected" | "flood" | "internal";
 
 /** Any host can trigger a warning by sending a packet, so each code is logged once per interval. */
@@ -57,6 +63,8 @@ const JOIN_POLL_INTERVAL_MS = 10;
  * the main thread calls its public methods through `EngineThread`.
  */
 export class Engine {
+  /** Undefined until the socket is bound. */
+  swim: Swim | undefined;
   readonly #settings: EngineSettings;
   readonly #emit: (event: EngineEvent) => void;
   readonly #lookup: Lookup;
@@ -67,7 +75,6 @@ export class Engine {
   readonly #pendingSeeds = new Set<string>();
   #cipher: PacketCipher | undefined;
   #socket: UdpSocket | undefined;
-  #swim: Swim | undefined;
   #onShutdownComplete: (() => void) | undefined;
 
   constructor(settings: EngineSettings, emit: (event: EngineEvent) => void, lookup: Lookup) {
@@ -90,7 +97,7 @@ export class Engine {
     const address = advertisedAddress(socket.boundAddress, settings.advertise);
     const name = settings.name || address;
     const swim = new Swim({ ...settings, address, name }, this.#createEnvironment(socket));
-    this.#swim = swim;
+    this.swim = swim;
 
     if (settings.established) {
       swim.markEstablished(Infinity);
@@ -109,7 +116,7 @@ export class Engine {
     for (const address of seeds) {
       this.#pendingSeeds.add(address);
     }
-    this.#swim?.join(seeds);
+    this.swim?.join(seeds);
 
     const deadlineMs = monotonicMs() + JOIN_TIMEOUT_MS;
     while (seeds.some((address) => this.#pendingSeeds.has(address)) && monotonicMs() < deadlineMs) {
@@ -119,42 +126,18 @@ export class Engine {
     for (const address of seeds) {
       this.#pendingSeeds.delete(address);
     }
-    return this.#swim?.removeForeignSeeds(seeds) ?? [];
-  }
-
-  setClusterId(clusterId: string, member: SavedMember | undefined): void {
-    this.#swim?.setClusterId(clusterId, member);
-  }
-
-  markEstablished(): void {
-    this.#swim?.markEstablished();
-  }
-
-  setMetadata(metadata: string): void {
-    this.#swim?.announce({ metadata });
+    return this.swim?.removeForeignSeeds(seeds) ?? [];
   }
 
   setKeys(keys: readonly Uint8Array[]): void {
     this.#cipher = keys.length === 0 ? undefined : new PacketCipher(keys);
   }
 
-  forget(memberId: string): void {
-    this.#swim?.forget(memberId);
-  }
-
-  clearSuspicion(memberId: string): void {
-    this.#swim?.clearSuspicion(memberId);
-  }
-
-  rejoin(): void {
-    this.#swim?.rejoin();
-  }
-
   /** Announces the shutdown, waits for the acks or their timeout, and closes the socket. */
   async shutDown(state: ShutdownState): Promise<void> {
     await new Promise<void>((resolve) => {
       this.#onShutdownComplete = resolve;
-      this.#swim?.shutDown(state);
+      this.swim?.shutDown(state);
     });
 
     // Packets are handed to the operating system asynchronously, so let the last ones go out.
@@ -172,7 +155,7 @@ export class Engine {
         void socket.send(address, datagram);
       },
       schedule: (delayMs, timer) => {
-        setTimeout(() => this.#logErrors(() => this.#swim?.handleTimer(timer)), delayMs);
+        setTimeout(() => this.#logErrors(() => this.swim?.handleTimer(timer)), delayMs);
       },
       notify: (event) => this.#handleEvent(event, socket.resolver),
     };
@@ -199,7 +182,7 @@ export class Engine {
     if (admitted !== packet) {
       this.#warn("ignored part of a gossip packet: too many are arriving", { code: "flood", from });
     }
-    this.#swim?.handlePacket(admitted, from);
+    this.swim?.handlePacket(admitted, from);
   }
 
   #handleEvent(event: SwimEvent, resolver: DnsResolver): void {

@@ -1,7 +1,7 @@
 import process from "node:process";
 import { Worker } from "node:worker_threads";
 import { lookUpHost } from "@dnd/async";
-import type { Engine, EngineEvent, EngineSettings } from "./engine.ts";
+import type { EngineCalls, EngineEvent, EngineSettings } from "./engine.ts";
 import { type Heartbeat, startHeartbeat } from "./stall_detector.ts";
 import type { LookupReply, WorkerMessage, WorkerRequest } from "./worker.ts";
 
@@ -19,7 +19,7 @@ interface PendingCall {
   reject(error: Error): void;
 }
 
-/** The main thread's proxy for the {@linkcode Engine} on the worker thread. */
+/** The main thread's proxy for the `Engine` on the worker thread. */
 export class EngineThread {
   readonly #onEvent: (event: EngineEvent) => void;
   readonly #pendingCalls = new Map<number, PendingCall>();
@@ -51,10 +51,10 @@ export class EngineThread {
    *
    * @throws {Error} whatever the method throws, or if the thread is not running
    */
-  async call<Method extends keyof Engine>(
+  async call<Method extends keyof EngineCalls>(
     method: Method,
-    ...args: Parameters<Engine[Method]>
-  ): Promise<Awaited<ReturnType<Engine[Method]>>> {
+    ...args: Parameters<EngineCalls[Method]>
+  ): Promise<Awaited<ReturnType<EngineCalls[Method]>>> {
     if (this.#worker === undefined) {
       throw new Error(`Cannot call ${method}(): the gossip node is not running`);
     }
@@ -69,7 +69,7 @@ export class EngineThread {
       const value = await new Promise((resolve, reject) => {
         this.#pendingCalls.set(requestId, { resolve, reject });
       });
-      return value as Awaited<ReturnType<Engine[Method]>>;
+      return value as Awaited<ReturnType<EngineCalls[Method]>>;
     } finally {
       this.#pendingCalls.delete(requestId);
     }

@@ -5,12 +5,12 @@
 import { once } from "node:events";
 import { MessageChannel, type MessagePort, parentPort, workerData } from "node:worker_threads";
 import type { Lookup } from "../../net/dns_resolver.ts";
-import { Engine, type EngineEvent, type EngineSettings } from "./engine.ts";
+import { Engine, type EngineCalls, type EngineEvent, type EngineSettings } from "./engine.ts";
 
 /** A call of an {@linkcode Engine} method, from the main thread to the worker. */
 export interface WorkerRequest {
   readonly requestId: number;
-  readonly method: keyof Engine;
+  readonly method: keyof EngineCalls;
   readonly args: readonly unknown[];
 }
 
@@ -42,8 +42,9 @@ port.on("message", (request: WorkerRequest) => void handleRequest(request));
 
 async function handleRequest({ requestId, method, args }: WorkerRequest): Promise<void> {
   try {
-    const call = engine[method].bind(engine) as (...args: readonly unknown[]) => unknown;
-    const value = await call(...args);
+    const target: object | undefined = method in engine ? engine : engine.swim;
+    const value: unknown =
+      target && (await Reflect.apply(Reflect.get(target, method), target, args));
     post({ type: "result", requestId, value });
   } catch (thrown) {
     const error = thrown as NodeJS.ErrnoException;

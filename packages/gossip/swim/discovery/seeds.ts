@@ -166,9 +166,7 @@ export class Seeds {
 
   #add(address: string): Seed {
     const newSeed: Seed = { address, isRequested: false, wasMember: false, state: "silent" };
-    const seed = this.#seeds.get(address) ?? newSeed;
-    this.#seeds.set(address, seed);
-    return seed;
+    return this.#seeds.getOrInsert(address, newSeed);
   }
 
   #contact(seed: Seed): void {
