@@ -7,7 +7,7 @@
 // hints, the sweep of registers, bulk copies and purges.
 import { setMaxListeners } from "node:events";
 import type { Issue } from "@dnd/api";
-import { clearTimeout, performance, Semaphore, setTimeout } from "@dnd/async";
+import { performance, Semaphore, sleep } from "@dnd/async";
 import { rebuildFromReplicas } from "./anti_entropy/rebuild.ts";
 import { AntiEntropyScheduler, type CycleResult } from "./anti_entropy/scheduler.ts";
 import { RegisterSweeper } from "./atomic/register_sweeper.ts";
@@ -65,8 +65,8 @@ export class MaintenanceLoop {
   #lastCycleError: Error | undefined;
   #hasCaughtUp = false;
   #hasBeenInSync = false;
-  #hasWakeUpRequest = false;
-  #interruptSleep = (): void => {};
+  /** Aborted if the next cycle should start without delay. */
+  #wakeUp = new AbortController();
 
   constructor(context: MaintenanceContext, options: MaintenanceOptions) {
     const { hintDelivery, heartbeats, reports } = context;
@@ -180,8 +180,7 @@ export class MaintenanceLoop {
     this.#antiEntropy.membersChanged();
     this.replacement.membersChanged();
     this.horizon.membersChanged();
-    this.#hasWakeUpRequest = true;
-    this.#interruptSleep();
+    this.#wakeUp.abort();
   }
 
   /** Abandons the current cycle, and stops the loop. */
@@ -211,7 +210,9 @@ export class MaintenanceLoop {
 
       this.#hasCaughtUp = this.hasCaughtUp;
       this.#hasBeenInSync = this.hasBeenInSync;
-      await this.#sleep(delayMs);
+      // Sleep even after a wake-up call, for 0 ms, so that the event loop runs between two cycles.
+      await (this.#wakeUp.signal.aborted ? sleep(0) : sleep(delayMs, this.#wakeUp.signal));
+      this.#wakeUp = new AbortController();
     }
   }
 
@@ -345,16 +346,5 @@ export class MaintenanceLoop {
     }
     const message = `Cannot sync with ${displayName(peer)}: ${publicReason(error)}`;
     return { code: "sync-failed", message, member: id };
-  }
-
-  async #sleep(delayMs: number): Promise<void> {
-    await new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, this.#hasWakeUpRequest ? 0 : delayMs);
-      this.#interruptSleep = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
-    this.#hasWakeUpRequest = false;
   }
 }

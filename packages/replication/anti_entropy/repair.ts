@@ -14,6 +14,7 @@ import {
   type RpcResponse,
 } from "@dnd/protocol";
 import {
+  assertInvariant,
   compareVersions,
   diskFullError,
   hasValue,
@@ -44,6 +45,10 @@ interface Page {
 
 /** Repairs buckets, which must be in ascending order. */
 export async function repairBuckets(session: Session, buckets: number[]): Promise<void> {
+  assertInvariant(
+    buckets.every((bucket, index) => bucket > (buckets[index - 1] ?? -1)),
+    "a cursor pages through the buckets in ascending order",
+  );
   for (const chunk of chunksOf(buckets, MAX_BUCKETS_PER_PAGE)) {
     await repairInPages(session, chunk);
   }

@@ -313,10 +313,6 @@ async function findDivergedBuckets(
   partitions: number[],
   scope: { valuesOnly: boolean },
 ): Promise<number[]> {
-  if (partitions.length === 0) {
-    return [];
-  }
-
   const first = await findDifferingBuckets(session, partitions);
   if (first.length === 0) {
     return [];

@@ -18,7 +18,7 @@
 //     hint ------------------> unconfirmed ------------------> confirmed --------> forgotten
 import { performance, Semaphore, sleepInBackground } from "@dnd/async";
 import { ChangeType, type Entry, partitionOf } from "@dnd/protocol";
-import { type Clock, versionTime } from "@dnd/store/replica";
+import { assertInvariant, type Clock, versionTime } from "@dnd/store/replica";
 import { follows, isSameChange, type KeyChange, toKeyChange, toReport } from "./key_change.ts";
 
 const MAX_CONFIRMED = 10_000;
@@ -186,6 +186,7 @@ export class ChangeTracker {
   }
 
   #awaitConfirmation(tracked: TrackedChange): void {
+    assertInvariant(!this.#hints.has(tracked.change.key), "a delivered key has no hint");
     tracked.readAt = performance.now() + READ_DELAY_MS;
     tracked.missingSince = undefined;
     this.#confirmed.delete(tracked.change.key);

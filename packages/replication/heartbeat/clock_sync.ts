@@ -89,12 +89,7 @@ export class ClockSync {
     const { placement } = this.#components;
     this.#updateVoters();
 
-    for (const id of this.#offsetsMs.keys()) {
-      if (placement.findPeer(id) === undefined) {
-        this.#offsetsMs.delete(id);
-      }
-    }
-
+    placement.retainPeers(this.#offsetsMs);
     placement.retainLivePeers(this.#contacts);
     for (const peer of placement.livePeers.filter(({ id }) => !this.#contacts.has(id))) {
       this.#contacts.set(peer.id, "first-request");

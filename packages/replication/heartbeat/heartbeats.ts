@@ -139,11 +139,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
     this.#reports.setLivePeers(liveIds);
     this.links.membersChanged();
     placement.retainLivePeers(this.#contacts);
-    for (const id of this.#placesPins.keys()) {
-      if (placement.findPeer(id) === undefined) {
-        this.#placesPins.delete(id);
-      }
-    }
+    placement.retainPeers(this.#placesPins);
     for (const peerId of [...liveIds].filter((id) => !this.#contacts.has(id))) {
       const isNew = !this.#downIds.has(peerId);
       const contact = { peerId, isNew, sentAt: -Infinity, isInFlight: false, hasFailed: false };

@@ -8,19 +8,13 @@ import { partitionOf } from "@dnd/protocol";
 import type { ReplicationEmitter } from "../events.ts";
 import type { Placement } from "../placement/placement.ts";
 
-const MIB = 1024 * 1024;
+const MAX_BYTES_PER_PEER = 32 * 1024 * 1024;
+
+/** For all peers together. */
+const MAX_BYTES = 2 * MAX_BYTES_PER_PEER;
 
 /** The approximate memory use of a hint, apart from the characters of its key. */
 const HINT_OVERHEAD_BYTES = 48;
-
-interface HintStoreOptions {
-  placement: Placement;
-  events: ReplicationEmitter;
-  /** Default: 32 MiB. */
-  maxBytesPerPeer?: number;
-  /** For all peers together. Default: 64 MiB. */
-  maxBytes?: number;
-}
 
 interface PeerHints {
   /** The oldest first. Never empty. */
@@ -31,16 +25,12 @@ interface PeerHints {
 export class HintStore {
   readonly #placement: Placement;
   readonly #events: ReplicationEmitter;
-  readonly #maxBytesPerPeer: number;
-  readonly #maxBytes: number;
   readonly #byPeerId = new Map<string, PeerHints>();
   #bytes = 0;
 
-  constructor(options: HintStoreOptions) {
-    this.#placement = options.placement;
-    this.#events = options.events;
-    this.#maxBytesPerPeer = options.maxBytesPerPeer ?? 32 * MIB;
-    this.#maxBytes = options.maxBytes ?? 64 * MIB;
+  constructor({ placement, events }: { placement: Placement; events: ReplicationEmitter }) {
+    this.#placement = placement;
+    this.#events = events;
   }
 
   /** The number of hints for all peers. */
@@ -70,7 +60,7 @@ export class HintStore {
     }
 
     const bytes = hintBytes(key);
-    if (hints.bytes + bytes > this.#maxBytesPerPeer || this.#bytes + bytes > this.#maxBytes) {
+    if (hints.bytes + bytes > MAX_BYTES_PER_PEER || this.#bytes + bytes > MAX_BYTES) {
       this.#events.emit("hints", { result: "dropped", count: 1 });
       return;
     }
@@ -98,12 +88,8 @@ export class HintStore {
       return [];
     }
 
-    const taken: string[] = [];
-    for (const key of hints.keys) {
-      if (taken.length === limit) {
-        break;
-      }
-      taken.push(key);
+    const taken = hints.keys.values().take(limit).toArray();
+    for (const key of taken) {
       hints.keys.delete(key);
       hints.bytes -= hintBytes(key);
       this.#bytes -= hintBytes(key);

@@ -53,11 +53,7 @@ export class RepairPass {
    * the pass would meanwhile keep a result for every member that comes and goes.
    */
   membersChanged(): void {
-    for (const peerId of this.#reconciled.keys()) {
-      if (this.#context.placement.findPeer(peerId) === undefined) {
-        this.#reconciled.delete(peerId);
-      }
-    }
+    this.#context.placement.retainPeers(this.#reconciled);
   }
 
   /**

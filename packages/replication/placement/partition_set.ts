@@ -14,7 +14,6 @@ const BIT_COUNTS = Array.from({ length: 256 }, (_, byte) => byte.toString(2).spl
 /** An immutable set of partitions. On the wire it is a bitmap, least significant bit first. */
 export class PartitionSet {
   readonly #bitmap = new Uint8Array(BITMAP_BYTES);
-  #isEmpty: boolean | undefined;
   #size: number | undefined;
 
   static of(partitions: Iterable<number>): PartitionSet {
@@ -41,8 +40,7 @@ export class PartitionSet {
   }
 
   get isEmpty(): boolean {
-    this.#isEmpty ??= this.#bitmap.every((byte) => byte === 0);
-    return this.#isEmpty;
+    return this.size === 0;
   }
 
   has(partition: number): boolean {

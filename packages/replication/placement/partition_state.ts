@@ -185,18 +185,11 @@ export class PartitionStates {
   }
 
   startDraining(partitions: readonly number[]): void {
-    for (const partition of partitions) {
-      this.#draining.add(partition);
-      this.#clearCache();
-    }
+    partitions.forEach((partition) => this.#draining.add(partition));
   }
 
   stopDraining(partitions: readonly number[]): void {
-    for (const partition of partitions) {
-      if (this.#draining.delete(partition)) {
-        this.#clearCache();
-      }
-    }
+    partitions.forEach((partition) => this.#draining.delete(partition));
   }
 
   startPurging(partitions: readonly number[]): void {
@@ -222,15 +215,11 @@ export class PartitionStates {
   #setState(partition: number, state: PartitionState): void {
     this.#states[partition] = state;
     this.#changeCounts[partition] = (this.#changeCounts[partition] ?? 0) + 1;
-    this.#clearCache();
+    this.#inSync = undefined;
+    this.#lagging = undefined;
   }
 
   #select(predicate: (partition: number) => boolean): PartitionSet {
     return PartitionSet.of(ALL_PARTITIONS.filter(predicate));
-  }
-
-  #clearCache(): void {
-    this.#inSync = undefined;
-    this.#lagging = undefined;
   }
 }

@@ -8,7 +8,7 @@
 // needs no recovery protocol of its own.
 import { isDeepStrictEqual } from "node:util";
 import { DndError } from "@dnd/api";
-import { performance, setImmediate } from "@dnd/async";
+import { nextIteration, performance } from "@dnd/async";
 import {
   decode,
   encodeUnchecked,
@@ -16,6 +16,7 @@ import {
   partitionOf,
   type RoutingTableMessage,
 } from "@dnd/protocol";
+import { assertInvariant } from "@dnd/store/replica";
 import type { Peer, PlacementMember } from "../peer.ts";
 import { preferenceList, rankMembers, type ReplicationFactor } from "./consistent_hashing.ts";
 import { ALL_PARTITIONS, PartitionSet } from "./partition_set.ts";
@@ -144,11 +145,13 @@ export class Placement {
 
   /** Deletes the entries of the peers that are down or were removed. */
   retainLivePeers(byPeerId: Map<string, unknown>): void {
-    const liveIds = new Set(this.livePeers.map(({ id }) => id));
-    for (const id of byPeerId.keys()) {
-      if (!liveIds.has(id)) {
-        byPeerId.delete(id);
-      }
+    this.retainPeers(byPeerId, this.livePeers);
+  }
+
+  /** Deletes the entries of all but some peers. By default, those of removed members. */
+  retainPeers(byPeerId: Map<string, unknown>, peers: readonly Peer[] = this.peers): void {
+    for (const id of new Set(byPeerId.keys()).difference(new Set(peers.map(({ id }) => id)))) {
+      byPeerId.delete(id);
     }
   }
 
@@ -184,7 +187,7 @@ export class Placement {
         this.preferenceList(partition);
         computedCount++;
         if (computedCount % PARTITIONS_PER_SLICE === 0) {
-          await new Promise((resolve) => setImmediate(resolve));
+          await nextIteration();
         }
       }
     }
@@ -358,6 +361,12 @@ export class Placement {
   }
 
   async save(): Promise<void> {
+    const registered = this.#routingTable.partitionsOf(this.self.id).toBytes();
+    assertInvariant(
+      Buffer.compare(registered, this.#states.registered.toBytes()) === 0,
+      "a node is registered for exactly the partitions that are not absent",
+    );
+
     const horizon = this.#routingTable.horizon.time;
     const bytes = encodeUnchecked("PlacementSnapshot", {
       table: this.#routingTable.toMessage(),

@@ -114,10 +114,7 @@ export class RoutingTable {
 
   #findReplicas(partition: number): readonly string[] {
     const ids = this.memberIds.filter((id) => this.partitionsOf(id).has(partition)).sort();
-    const name = JSON.stringify(ids);
-    const shared = this.#replicaSets.get(name) ?? ids;
-    this.#replicaSets.set(name, shared);
-    return shared;
+    return this.#replicaSets.getOrInsert(JSON.stringify(ids), ids);
   }
 
   /** Returns the partitions for which a member accepts writes. */
@@ -183,18 +180,12 @@ export class RoutingTable {
   merge(table: RoutingTableMessage): boolean {
     // Skip the tombstones of members that this table has no row for. This node may have evicted
     // them already, and would get them back with every merge.
+    const isUnknown = ({ memberId }: { memberId: string }) =>
+      this.#registrationOf(memberId) === NO_REGISTRATION && memberId !== this.#selfId;
     const registrations = table.registrations.filter(
-      ({ memberId, partitions }) =>
-        this.#registrationOf(memberId) !== NO_REGISTRATION ||
-        memberId === this.#selfId ||
-        !isEmpty(partitions),
+      (registration) => !isUnknown(registration) || !isEmpty(registration.partitions),
     );
-    if (
-      registrations.some(
-        ({ memberId }) =>
-          this.#registrationOf(memberId) === NO_REGISTRATION && memberId !== this.#selfId,
-      )
-    ) {
+    if (registrations.some(isUnknown)) {
       this.#memberAddedAt = performance.now();
     }
     return this.restore({ ...table, registrations });

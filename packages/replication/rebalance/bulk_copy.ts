@@ -19,7 +19,8 @@ import { displayName, type Peer } from "../peer.ts";
 import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
 import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
 import { mergeReplicated } from "../replica/write.ts";
-import { type BetweenCycles, FileCopy, isWanted } from "./file_copy.ts";
+import { FileCopy } from "./file_copy.ts";
+import { type BetweenCycles, isWanted } from "./snapshot_transfer.ts";
 
 /**
  * A copy pass needs this many missing keys, both in number and as a fraction of the source's keys.
@@ -121,12 +122,11 @@ export class BulkCopy {
 
   /** Makes the cursors part of the next saved placement. */
   #publishCursors(): void {
-    this.#context.placement.copyCursors = [...new Set(this.#cursors.values())].map((after) => {
-      const partitions = [...this.#cursors.keys()].filter(
-        (each) => this.#cursors.get(each) === after,
-      );
-      return { partitions: PartitionSet.of(partitions).toBytes(), after };
-    });
+    const byCursor = Map.groupBy(this.#cursors.keys(), (partition) => this.#cursors.get(partition));
+    this.#context.placement.copyCursors = Array.from(byCursor, ([after, partitions]) => ({
+      partitions: PartitionSet.of(partitions).toBytes(),
+      after,
+    }));
   }
 
   #isWanted(partition: number): boolean {
@@ -147,8 +147,7 @@ export class BulkCopy {
         continue;
       }
 
-      for (const after of new Set(available.map((partition) => this.#cursors.get(partition)))) {
-        const partitions = available.filter((partition) => this.#cursors.get(partition) === after);
+      for (const [after, partitions] of Map.groupBy(available, (each) => this.#cursors.get(each))) {
         const missingKeys = (size.missingKeys * partitions.length) / wanted.length;
         if (missingKeys >= Math.max(MIN_MISSING_KEYS, MIN_PART_OF_SOURCE * size.peerKeys)) {
           const { keysPerPartition } = size;

@@ -42,11 +42,8 @@ export class Purger {
     const task = tasks.start("purge", 0);
 
     try {
-      for (
-        let [partition] = states.purging;
-        partition !== undefined;
-        [partition] = states.purging
-      ) {
+      while (states.purging[0] !== undefined) {
+        const [partition] = states.purging;
         task.total = task.done + states.purging.length;
         await this.#purge(partition, signal);
         states.stopPurging([partition]);

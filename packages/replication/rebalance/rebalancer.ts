@@ -25,8 +25,8 @@ import {
   statesIn,
 } from "./attempt.ts";
 import { BulkCopy } from "./bulk_copy.ts";
-import type { BetweenCycles } from "./file_copy.ts";
 import { Purger } from "./purger.ts";
+import type { BetweenCycles } from "./snapshot_transfer.ts";
 import { count, decideTransfer, shouldDeferDrain, type Transfer } from "./transfer.ts";
 import { TransferScheduler } from "./transfer_scheduler.ts";
 
@@ -151,6 +151,13 @@ export class Rebalancer {
     // Nothing may be awaited between the decisions and this release. A draining replica still
     // accepts `Repair`, so a peer could push an entry in between, count this node as an in-sync
     // replica, and release the partition itself while this node deletes the entry.
+    const isFrozen = (partition: number) =>
+      placement.states.isDraining(partition) &&
+      plan.transfers.get(partition)?.digest === map.digests?.partitions[partition];
+    assertInvariant(
+      handedOff.every(isFrozen),
+      "a replica accepts no write between its last sync and its purge",
+    );
     placement.transition("release", handedOff);
     placement.transition("finishBootstrap", bootstrapped);
     if (initialized.length > 0) {
@@ -178,7 +185,7 @@ export class Rebalancer {
 
   /** Decides each transfer, starts or stops its drain, and returns those that are complete. */
   #decide(attempts: Attempt[], evidence: Evidence) {
-    const { map, placement } = this.#context;
+    const { placement } = this.#context;
     const bootstrapped: number[] = [];
     const initialized: number[] = [];
     const handedOff: number[] = [];
@@ -186,7 +193,7 @@ export class Rebalancer {
 
     for (const attempt of attempts) {
       // Skip a partition that was reassigned during the cycle. The next cycle starts over.
-      const { partition, assigned, digest } = attempt;
+      const { partition, assigned } = attempt;
       if (assigned !== placement.preferenceList(partition)) {
         continue;
       }
@@ -219,10 +226,6 @@ export class Rebalancer {
             assigned.some((id) => transfer.partners.get(id) === "synced"),
             "an assigned member has the data of a released replica",
           );
-          assertInvariant(
-            placement.states.isDraining(partition) && digest === map.digests?.partitions[partition],
-            "a replica accepts no write between its last sync and its purge",
-          );
           break;
         case "start-over":
           if (Math.random() >= DRAIN_AGAIN_PROBABILITY) {
@@ -235,8 +238,7 @@ export class Rebalancer {
 
   #drainInTurn(partition: number, transfer: Transfer): void {
     const { states } = this.#context.placement;
-    const since = this.#drainableSince.get(partition) ?? performance.now();
-    this.#drainableSince.set(partition, since);
+    const since = this.#drainableSince.getOrInsert(partition, performance.now());
 
     // Let a fallback drain at once. It counts in no quorum, so its drain delays no write.
     const isFallback = states.stateOf(partition) === "absent";

@@ -111,7 +111,7 @@ export class ReplacementMonitor {
       }
     }
     for (const id of downIds) {
-      this.#downSince.set(id, this.#downSince.get(id) ?? performance.now());
+      this.#downSince.getOrInsert(id, performance.now());
     }
   }
 

@@ -49,7 +49,7 @@ export type TransferDecision =
   | "release"
   | "start-over";
 
-const HANDOFF_STEPS = { none: "drain", intact: "release", spoiled: "start-over" } as const;
+const HANDOFF_DECISIONS = { none: "drain", intact: "release", spoiled: "start-over" } as const;
 
 /** The longest wait for a turn to drain. Another replica collects and drains a batch sooner. */
 export const MAX_DRAIN_DEFERRAL_MS = 15_000;
@@ -57,7 +57,7 @@ export const MAX_DRAIN_DEFERRAL_MS = 15_000;
 export function decideTransfer(transfer: Transfer): TransferDecision {
   const { selfId, assigned, partners, hasHeardFromAllPeers, drain } = transfer;
   if (!assigned.includes(selfId)) {
-    return canRelease(transfer) ? HANDOFF_STEPS[drain] : "wait";
+    return canRelease(transfer) ? HANDOFF_DECISIONS[drain] : "wait";
   }
   if (!isFirstReplica(transfer)) {
     return isMajority(transfer, ["synced", "draining", "full"]) ? "finish-bootstrap" : "wait";

@@ -112,7 +112,8 @@ export function assessHealth(
  * Second, they must outnumber the registered ones that have failed. That margin is halved, because
  * each failure both removes an in-sync replica and adds a failed one.
  *
- * A partition that has a quorum only with all its replicas, by `isKeyQuorum`, has none to spare.
+ * With too few in-sync replicas, a request for one key can still have a quorum of all replicas, by
+ * `isQuorumOfAll`. Such a partition has none to spare.
  */
 function spareReplicas(
   placement: Placement,

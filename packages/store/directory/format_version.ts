@@ -23,7 +23,7 @@ export const FORMAT_FILE = "FORMAT";
 const FORMAT_PATTERN = /^dnd-store (\d+)(?: swapping)?\n$/;
 const FORMAT_LINE = `dnd-store ${FORMAT_VERSION}\n`;
 
-/** The content of FORMAT while the files are being swapped. See `leveldb/snapshots/staged_files.ts`. */
+/** The content of FORMAT during a swap of the files. See `leveldb/snapshots/staged_files.ts`. */
 const SWAP_MARKER = `dnd-store ${FORMAT_VERSION} swapping\n`;
 
 /** A directory with only these files is new. Git, the system or an interrupted open left them. */

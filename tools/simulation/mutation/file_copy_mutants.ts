@@ -1,6 +1,7 @@
 import type { Mutant } from "./mutant.ts";
 
 const FILE_COPY = "replication/rebalance/file_copy.ts";
+const TRANSFER = "replication/rebalance/snapshot_transfer.ts";
 const DOWNLOAD = "replication/rebalance/snapshot_download.ts";
 const SOURCE = "replication/replica/snapshot_source.ts";
 const INCOMING = "store/incoming_snapshot.ts";
@@ -15,7 +16,7 @@ export const FILE_COPY_MUTANTS: Record<string, Mutant> = {
     caughtBy: "files-unused-small-source",
   },
   "files: a node that wants few partitions fetches all": {
-    file: FILE_COPY,
+    file: TRANSFER,
     original: "MIN_WANTED_FRACTION = 2 / 3",
     replacement: "MIN_WANTED_FRACTION = 0",
     caughtBy: "files-unused-few-partitions",
@@ -75,13 +76,13 @@ export const FILE_COPY_MUTANTS: Record<string, Mutant> = {
     caughtBy: "files-before-sessions",
   },
   "files: a copy pass follows": {
-    file: FILE_COPY,
+    file: TRANSFER,
     original: "onInstalled(partitions);",
     replacement: "",
     caughtBy: "files-before-sessions",
   },
   "files: partitions that are gained during a download come by keys": {
-    file: FILE_COPY,
+    file: TRANSFER,
     original: "throw new OutgrownError();",
     replacement: "",
     caughtBy: "files-after-gaining-partitions",
@@ -119,7 +120,7 @@ export const FILE_COPY_MUTANTS: Record<string, Mutant> = {
     caughtBy: "files-receiver-crashes",
   },
   "files: the staged files outlast a failure": {
-    file: FILE_COPY,
+    file: TRANSFER,
     original: "await snapshot.close();",
     replacement: "",
     caughtBy: "files-source-crashes",
@@ -169,7 +170,7 @@ export const FILE_COPY_MUTANTS: Record<string, Mutant> = {
     caughtBy: "install-own-partitions",
   },
   "files: a partition that the snapshot does not cover is installed": {
-    file: FILE_COPY,
+    file: TRANSFER,
     original: "covered.has(partition)",
     replacement: "true",
     caughtBy: "install-covered-partitions",
@@ -214,19 +215,19 @@ export const FILE_COPY_MUTANTS: Record<string, Mutant> = {
 
   // When to give up
   "files: a partition that was released for a moment is installed": {
-    file: FILE_COPY,
+    file: TRANSFER,
     original: "this.#hasKeptState(partition) &&",
     replacement: "",
     caughtBy: "install-after-brief-release",
   },
   "files: a snapshot is installed for few partitions": {
-    file: FILE_COPY,
+    file: TRANSFER,
     original: "!wantsMost(this.#partitions.length, this.#source)",
     replacement: "false",
     caughtBy: "install-after-losing-most",
   },
   "files: a reassignment at the last moment is ignored": {
-    file: FILE_COPY,
+    file: TRANSFER,
     original: "if (this.#hasDroppedAny(partitions)) { throw",
     replacement: "if (false) { throw",
     caughtBy: "install-after-losing-some",
@@ -238,37 +239,37 @@ export const FILE_COPY_MUTANTS: Record<string, Mutant> = {
     caughtBy: "install-after-damage",
   },
   "files: a running quarantine is ignored": {
-    file: FILE_COPY,
+    file: TRANSFER,
     original: "quarantine.isOutdated || quarantine.isRejoining",
     replacement: "quarantine.isRejoining",
     caughtBy: "install-during-quarantine",
   },
   "files: a finished quarantine is ignored": {
-    file: FILE_COPY,
+    file: TRANSFER,
     original: "|| map.repairedAt !== start.repairedAt",
     replacement: "",
     caughtBy: "install-after-quarantine",
   },
   "files: a rejoin is ignored": {
-    file: FILE_COPY,
+    file: TRANSFER,
     original: "|| quarantine.isRejoining",
     replacement: "",
     caughtBy: "install-during-rejoin",
   },
   "files: only the monotonic clock measures the age": {
-    file: FILE_COPY,
+    file: TRANSFER,
     original: "map.clock.now() - start.time",
     replacement: "0",
     caughtBy: "install-after-wall-day",
   },
   "files: only the wall clock measures the age": {
-    file: FILE_COPY,
+    file: TRANSFER,
     original: "performance.now() - start.at",
     replacement: "0",
     caughtBy: "install-after-monotonic-day",
   },
   "files: a snapshot from before the horizon is installed": {
-    file: FILE_COPY,
+    file: TRANSFER,
     original: 'quarantine.checkSource("OpenSnapshot", snapshot.repairedAt);',
     replacement: "",
     caughtBy: "install-outdated-snapshot",

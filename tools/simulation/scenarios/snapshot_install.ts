@@ -1,4 +1,4 @@
-// What a file copy may install, and when. These scenarios test rebalance/file_copy.ts of
+// What a file copy may install, and when. These scenarios test rebalance/snapshot_transfer.ts of
 // @dnd/replication and incoming_snapshot.ts of @dnd/store.
 //
 // Several rules guard against the same return of a deleted key, and the sessions would repair most
