@@ -30,7 +30,7 @@ export class DnsResolver {
   readonly #lookup: Lookup;
   readonly #outcomes = new Map<string, Outcome>();
   readonly #pendingLookups = new Map<string, Promise<void>>();
-  readonly #lookupTurns = new Semaphore(1);
+  readonly #lookupMutex = new Semaphore(1);
   #waitingCalls = 0;
 
   /** @param family the addresses that the socket can reach */
@@ -103,7 +103,7 @@ export class DnsResolver {
       this.#outcomes.set(name, outcome);
       this.#pendingLookups.delete(name);
     };
-    return this.#pendingLookups.getOrInsertComputed(name, () => this.#lookupTurns.run(refresh));
+    return this.#pendingLookups.getOrInsertComputed(name, () => this.#lookupMutex.run(refresh));
   }
 
   async #lookUp(name: string): Promise<Outcome> {

@@ -80,7 +80,7 @@ export class Scrubber {
   #progress: Progress = { latestExpiry: 0 };
   #savedProgress: Progress = { latestExpiry: 0 };
   /** Runs the slices, and with them the saves, one at a time. */
-  readonly #turns = new Semaphore(1);
+  readonly #mutex = new Semaphore(1);
   /** The periodic scrub, while one is running. */
   #slices: Slices | undefined;
   #periodicComparison: RowComparison | undefined;
@@ -128,7 +128,7 @@ export class Scrubber {
 
   /** Saves the progress, after the last commit. Never rejects. */
   async close(): Promise<void> {
-    await this.#turns.run(() => this.#abandonSlices());
+    await this.#mutex.run(() => this.#abandonSlices());
     await this.#save(this.#mustRestart ? undefined : this.#periodicComparison?.save());
   }
 
@@ -161,7 +161,7 @@ export class Scrubber {
 
   /** Advances the periodic scrub by one paced slice. Resolves to false if it had nothing to do. */
   runSliceIfDue(): Promise<boolean> {
-    return this.#turns.run(() => this.#runSliceIfDue());
+    return this.#mutex.run(() => this.#runSliceIfDue());
   }
 
   async #runSliceIfDue(): Promise<boolean> {
