@@ -225,8 +225,8 @@ export class NodeStatus {
       tasks: tasks.progress,
       cache: map.cache.status(),
       credentials: this.#options.credentials?.(),
-      ...this.#coordinator.rates,
-      degraded: this.#coordinator.degraded,
+      ...this.#coordinator.stats.rates,
+      degraded: this.#coordinator.stats.degraded,
     };
   }
 }

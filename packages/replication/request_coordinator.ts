@@ -1,17 +1,14 @@
-// Where a client's request enters replication. It is validated and divided into sets of keys, and
-// each set passes the gate (gate/gate.ts), gets the policy of its level (coordinator/policy/), and
-// takes the read, write or update path.
+// Where a client's request enters replication. It is validated, passes the gate (gate/gate.ts),
+// gets the policy of its level (coordinator/policy/), and takes the read, write or update path. A
+// request for many keys does that in sets (gate/key_sets.ts), and a transaction as a whole.
 import {
   checkLevel,
   type ConsistencyLevel,
-  type DegradedRequests,
   type FoundKey,
-  hasCode,
   isReadOnly,
   type KeysChangeFunction,
 } from "@dnd/api";
-import { EwmaRate, performance } from "@dnd/async";
-import { type EntryHeader, partitionOf } from "@dnd/protocol";
+import type { EntryHeader } from "@dnd/protocol";
 import {
   checkKeys,
   type FoundValue,
@@ -27,32 +24,36 @@ import {
   type TransactionOptions,
   type TransactionResult,
 } from "./atomic/transaction/transact.ts";
-import type { UpdateOptions, UpdateTicket } from "./atomic/update.ts";
+import { update, type UpdateOptions, type UpdateTicket } from "./atomic/update.ts";
 import type { NodeContext } from "./context.ts";
+import type { WriteRun } from "./coordinator/new_entries.ts";
 import {
   checkOperation,
+  checkRun,
   type Operation,
   type ResultOf,
   type Run,
   type RunResult,
   soleResult,
+  type WriteOperation,
 } from "./coordinator/operation.ts";
 import { replicasAt } from "./coordinator/policy/choose.ts";
 import type { Consistency } from "./coordinator/policy/levels.ts";
 import { count, type CountRequest } from "./coordinator/ranges/count.ts";
 import { list } from "./coordinator/ranges/list.ts";
 import { scan, type ScanResult } from "./coordinator/ranges/scan.ts";
-import { liveHeaderOf, read } from "./coordinator/read.ts";
+import { liveEntryOf, liveHeaderOf, read } from "./coordinator/read.ts";
 import type { Found } from "./coordinator/replicas.ts";
+import { write } from "./coordinator/write.ts";
 import { paceWrites } from "./gate/bulk_writes.ts";
 import { ClientRequest } from "./gate/client_request.ts";
-import type { Gate, KeySet, SetWork } from "./gate/gate.ts";
-import { divideIntoSets, MAX_SET_KEYS } from "./gate/key_sets.ts";
-import { checkRun, pathOf } from "./gate/paths.ts";
+import type { Gate, KeyAccess } from "./gate/gate.ts";
+import { divideIntoSets, MAX_SET_KEYS, setOf } from "./gate/key_sets.ts";
 import type { KeyCount } from "./replica/count_page.ts";
 import { estimateCount } from "./replica/index_walk.ts";
 import type { ListRequest, ListResult } from "./replica/list_page.ts";
 import type { ScanRequest } from "./replica/scan_page.ts";
+import { type Answer, RequestStats } from "./status/request_stats.ts";
 
 /** Options of {@linkcode RequestCoordinator.execute}. */
 export interface ExecuteOptions extends UpdateOptions {
@@ -65,31 +66,22 @@ export interface ExecuteOptions extends UpdateOptions {
 type ReadOptions = Pick<ExecuteOptions, "r" | "request">;
 type RequestOption = Pick<ExecuteOptions, "request">;
 
-/** What every result says of itself. */
-type Answer = Omit<RunResult<unknown>, "results">;
-
 /**
  * Coordinates clients' requests, for any key. Besides the errors listed with each method, a request
  * fails with `too-many-requests`, and has no effect, if 100,000 others are in progress or a queue
  * that it needs is full.
  */
 export class RequestCoordinator {
-  /**
-   * How many single-key client operations this node has coordinated, split by whether it was an
-   * in-sync replica of the key.
-   */
-  readonly operationCounts = { replica: 0, "non-replica": 0 };
+  /** The rates and the counts of the requests. */
+  readonly stats: RequestStats;
   /** The level of requests that name none. */
   readonly defaultLevel: ConsistencyLevel;
   readonly #context: NodeContext;
   readonly #gate: Gate;
-  readonly #readRate = new EwmaRate();
-  readonly #writeRate = new EwmaRate();
-  #degradedCount = 0;
-  #lastDegradedAt = 0;
 
   constructor(context: NodeContext, gate: Gate) {
     this.defaultLevel = gate.defaultLevel;
+    this.stats = new RequestStats(context);
     this.#context = context;
     this.#gate = gate;
   }
@@ -115,10 +107,22 @@ export class RequestCoordinator {
    */
   async executeRun<T extends Operation>(
     run: readonly T[],
-    options?: ExecuteOptions,
+    options: ExecuteOptions = {},
   ): Promise<PromiseSettledResult<ResultOf<T>>[]> {
-    const [ended] = this.executeAll(run.length === 0 ? [] : [run as Run<T>], options);
-    return (await ended)?.results ?? [];
+    const levels = this.#levelsOf(options);
+    if (run.length === 0) {
+      return [];
+    }
+    checkRun(run as Run<T>, options.maxValueBytes);
+
+    const { request = new ClientRequest() } = options;
+    const context = this.#begin(request);
+    const set = setOf(run as Run<T>, levels);
+    const { results } = await this.#run(request, set, run.length, (consistency) => {
+      const [ended] = this.#startRuns(context, request, set.kind, set.runs, consistency, options);
+      return ended as Promise<RunResult<ResultOf<T>>>;
+    });
+    return results;
   }
 
   /**
@@ -131,16 +135,24 @@ export class RequestCoordinator {
     runs: readonly Run<T>[],
     options: ExecuteOptions = {},
   ): Promise<RunResult<ResultOf<T>>>[] {
-    const { r = this.defaultLevel, w = this.defaultLevel, request = new ClientRequest() } = options;
-    checkLevel(r);
-    checkLevel(w);
+    const { request = new ClientRequest() } = options;
+    const levels = this.#levelsOf(options);
     runs.forEach((run) => checkRun(run, options.maxValueBytes));
 
     const context = this.#begin(request);
     const results = new Map<Run, Promise<RunResult<unknown>>>();
-    for (const set of divideIntoSets(runs, { r, w }, context.placement.routingTable)) {
-      const ended = this.#runEach(request, set, pathOf(context, set, options));
-      set.runs.forEach((run, at) => results.set(run, ended[at] as Promise<RunResult<unknown>>));
+    for (const set of divideIntoSets(runs, levels, context.placement.routingTable)) {
+      const { kind } = set;
+      const ended = this.#gate.runEach(request, set, (some, consistency) =>
+        this.#startRuns(context, request, kind, some, consistency, options),
+      );
+      set.runs.forEach((run, at) => {
+        this.stats.countOperations(request, kind, run[0].key, run.length);
+        results.set(
+          run,
+          this.stats.report(request, kind, ended[at] as Promise<RunResult<unknown>>),
+        );
+      });
     }
     return runs.map((run) => results.get(run) as Promise<RunResult<ResultOf<T>>>);
   }
@@ -215,11 +227,11 @@ export class RequestCoordinator {
 
     const context = this.#begin(request);
     const detail = includeType === true ? "type" : "header";
-    const set: KeySet = { kind: "read", level, bytes: 0, runs: [[{ op: "get", key }]] };
-    const [found] = this.#runEach(request, set, (_runs, _ticket, consistency) =>
-      read(replicasAt(context, consistency), [key], detail),
-    );
-    return liveHeaderOf(await (found as Promise<Found>), context.map.clock);
+    const access: KeyAccess = { kind: "read", level, bytes: 0, keys: [key] };
+    const found = await this.#run(request, access, 1, (consistency) => {
+      return read(replicasAt(context, consistency), access.keys, detail)[0] as Promise<Found>;
+    });
+    return liveHeaderOf(found, context.map.clock);
   }
 
   /**
@@ -234,7 +246,7 @@ export class RequestCoordinator {
     { r, request = new ClientRequest() }: ReadOptions = {},
   ): Promise<ScanResult> {
     checkLevel(r);
-    this.#readRate.record();
+    this.stats.countPage();
     const context = this.#begin(request);
     const page = { ...query, priority: context.priority };
     const work = (consistency: Consistency) => scan(context, page, consistency);
@@ -256,7 +268,7 @@ export class RequestCoordinator {
     request: ClientRequest = new ClientRequest(),
   ): Promise<ListResult> {
     checkLevel(query.r);
-    this.#readRate.record();
+    this.stats.countPage();
     const context = this.#begin(request);
     const work = (consistency: Consistency) => list(context, query, consistency);
     const { entries, nextCursor } = await this.#runRange(request, query.r, work);
@@ -297,7 +309,7 @@ export class RequestCoordinator {
    * @throws {DndError} `not-ready` if it has not joined a cluster by then, or by the deadline
    */
   awaitStart(request: ClientRequest = new ClientRequest()): Promise<void> {
-    return this.#gate.run(request, () => Promise.resolve());
+    return this.#gate.runRange(request, () => Promise.resolve());
   }
 
   /** From now on, fails the requests that would wait for this node to start. Others still run. */
@@ -321,17 +333,6 @@ export class RequestCoordinator {
     return isReliable ? Math.floor(clock.now()) : undefined;
   }
 
-  /** The requests that this node has coordinated, averaged over the last few seconds. */
-  get rates(): { readsPerSecond: number; writesPerSecond: number } {
-    return { readsPerSecond: this.#readRate.perSecond, writesPerSecond: this.#writeRate.perSecond };
-  }
-
-  /** The requests that this node has answered without a quorum. Undefined if there are none. */
-  get degraded(): DegradedRequests | undefined {
-    const latestAgeMs = Math.round(performance.now() - this.#lastDegradedAt);
-    return this.#degradedCount === 0 ? undefined : { count: this.#degradedCount, latestAgeMs };
-  }
-
   /** Returns the context for a request's priority, and reports a client's to the pacer as load. */
   #begin({ priority }: ClientRequest): NodeContext {
     this.#context.pauses.recordProgress();
@@ -342,15 +343,42 @@ export class RequestCoordinator {
     return this.#context;
   }
 
-  #runEach<T extends Answer>(request: ClientRequest, set: KeySet, work: SetWork<T>): Promise<T>[] {
-    set.runs.forEach((run) => this.#countOperations(request, set.kind, run));
-    const access = set.kind === "read" ? "read" : "write";
-    return this.#gate
-      .runEach(request, set, work)
-      .map((answer) => this.#report(request, access, answer));
+  /** @throws {DndError} `invalid-argument` */
+  #levelsOf({ r = this.defaultLevel, w = this.defaultLevel }: ExecuteOptions) {
+    checkLevel(r);
+    checkLevel(w);
+    return { r, w };
   }
 
-  /** A transaction passes the gate as a run on its first key. */
+  /** Takes an access through the gate. It counts as this many operations on its first key. */
+  #run<T extends Answer>(
+    request: ClientRequest,
+    access: KeyAccess,
+    operationCount: number,
+    work: (consistency: Consistency) => Promise<T>,
+  ): Promise<T> {
+    this.stats.countOperations(request, access.kind, access.keys[0] as string, operationCount);
+    return this.stats.report(request, access.kind, this.#gate.run(request, access, work));
+  }
+
+  /** Sends runs that have passed the gate down the read, the write or the update path. */
+  #startRuns(
+    context: NodeContext,
+    request: ClientRequest,
+    kind: KeyAccess["kind"],
+    runs: readonly Run[],
+    consistency: Consistency,
+    options: UpdateOptions,
+  ): Promise<RunResult<unknown>>[] {
+    if (kind === "read") {
+      return readRuns(context, runs, consistency);
+    }
+    const ticket = this.#gate.issueTicket(request, consistency.signal);
+    return kind === "write"
+      ? write(replicasAt(context, consistency), runs as WriteRun[], ticket)
+      : runs.map((run) => update(context, run as Run<WriteOperation>, ticket, options));
+  }
+
   async #runTransaction<T>(
     request: ClientRequest,
     kind: "read" | "update",
@@ -358,15 +386,13 @@ export class RequestCoordinator {
     work: (context: NodeContext, ticket: UpdateTicket) => Promise<RunResult<T>>,
   ): Promise<T> {
     const context = this.#begin(request);
-    const set: KeySet = {
-      kind,
-      level: "quorum",
-      bytes: 0,
-      keyCount: Math.min(keys.length, MAX_SET_KEYS),
-      runs: [[{ op: "get", key: keys[0] as string }]],
-    };
-    const [answer] = this.#runEach(request, set, (_runs, ticket) => [work(context, ticket)]);
-    return soleResult((await answer)?.results ?? []);
+    // A read takes at most the share of a set, until it knows the sizes of its values.
+    const keyCount = Math.min(keys.length, MAX_SET_KEYS);
+    const access: KeyAccess = { kind, level: "quorum", bytes: 0, keyCount, keys };
+    const { results } = await this.#run(request, access, 1, ({ signal }) =>
+      work(context, this.#gate.issueTicket(request, signal)),
+    );
+    return soleResult(results);
   }
 
   #runRange<T extends Answer>(
@@ -374,49 +400,24 @@ export class RequestCoordinator {
     level: ConsistencyLevel = this.defaultLevel,
     work: (consistency: Consistency) => Promise<T>,
   ): Promise<T> {
-    const answer = this.#gate.run(request, (signal) =>
+    const answer = this.#gate.runRange(request, (signal) =>
       work({ level, signal, trace: request.trace }),
     );
-    return this.#report(request, "read", answer);
+    return this.stats.report(request, "read", answer);
   }
+}
 
-  #countOperations({ priority, attempt = 1 }: ClientRequest, kind: KeySet["kind"], run: Run): void {
-    const { placement, events } = this.#context;
-    (kind === "read" ? this.#readRate : this.#writeRate).record(run.length);
-    if (attempt > 1) {
-      events.emit("repeat", run.length);
-    }
-    if (priority === "client") {
-      const isReplica = placement.states.isInSync(partitionOf(run[0].key));
-      this.operationCounts[isReplica ? "replica" : "non-replica"] += run.length;
-    }
-  }
-
-  /** Passes on what an answer says of itself, to its request and to the metrics. */
-  #report<T extends Answer>(
-    request: ClientRequest,
-    access: "read" | "write",
-    pending: Promise<T>,
-  ): Promise<T> {
-    const { events } = this.#context;
-    const onAnswer = (answer: T) => {
-      const { isDegraded, repeatCount = 0 } = answer;
-      request.recordAnswer(answer);
-      if (repeatCount > 0) {
-        events.emit("repeat", repeatCount);
-      }
-      if (isDegraded) {
-        this.#degradedCount++;
-        this.#lastDegradedAt = performance.now();
-        events.emit("degraded", access);
-      }
-      return answer;
-    };
-    return pending.then(onAnswer, (error: unknown) => {
-      if (hasCode(error, "quorum-unavailable")) {
-        events.emit("quorumFailure", access);
-      }
-      throw error;
-    });
-  }
+/** The gets of a run share one read. */
+function readRuns(
+  context: NodeContext,
+  runs: readonly Run[],
+  consistency: Consistency,
+): Promise<RunResult<unknown>>[] {
+  const keys = runs.map(([{ key }]) => key);
+  return read(replicasAt(context, consistency), keys, "value").map((pending, at) =>
+    pending.then((found) => {
+      const result = { status: "fulfilled", value: liveEntryOf(found, context.map.clock) } as const;
+      return { results: (runs[at] as Run).map(() => result), isDegraded: found.isDegraded };
+    }),
+  );
 }

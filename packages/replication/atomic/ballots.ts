@@ -41,16 +41,14 @@ export class Ballots {
     return this.#current;
   }
 
-  /**
-   * If a vote shows a higher ballot, backs off and returns true. Otherwise returns false at once.
-   */
-  async backOffIfOutbid(votes: readonly Vote[]): Promise<boolean> {
+  /** Whether a vote shows a higher ballot. The caller must then back off. */
+  isOutbid(votes: readonly Vote[]): boolean {
     const highest = highestStamp(votes);
     if (highest <= this.#current) {
       this.recordPrepare();
       return false;
     }
-    await this.backOff(highest);
+    this.exceed(highest);
     return true;
   }
 
@@ -59,8 +57,8 @@ export class Ballots {
     this.#prepareMs = this.#roundMs;
   }
 
-  /** Waits after a round that a stamp has outbid. */
-  async backOff(highest: string): Promise<void> {
+  /** Waits after a round that a stamp has outbid, by default the one that `isOutbid` has found. */
+  async backOff(highest: string = this.#highestSeen ?? ""): Promise<void> {
     const { competitorMs, windowMs } = this.#recordConflict(highest);
     await sleep(competitorMs + Math.random() * windowMs, this.#signal);
     this.#onRetry?.();

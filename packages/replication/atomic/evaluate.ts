@@ -45,6 +45,14 @@ export function keysOf(command: Command): readonly string[] {
   return "steps" in command ? command.keys : [command.key];
 }
 
+/** Returns each key of some commands once, in their order. */
+export function keysOfAll(commands: readonly PendingUpdate[]): readonly string[] {
+  const { request } = commands[0] as PendingUpdate;
+  return commands.length === 1 && !("steps" in request)
+    ? [request.key]
+    : [...new Set(commands.flatMap((command) => keysOf(command.request)))];
+}
+
 /** A transaction probably writes if it has only steps that do. */
 export function likelyEffectOf(command: Command): LikelyEffect | undefined {
   if (!("steps" in command) || typeof command.steps === "function") {
@@ -68,12 +76,12 @@ export function evaluateAll(
   let processedBytes = 0;
   // The signals of the runs in which a command was refused. Its client will send it again, and the
   // rest of its run must not take effect before that (update.ts withdraws it).
-  const interrupted = new Set<AbortSignal>();
+  let interrupted: Set<AbortSignal> | undefined;
 
   return commands.map(({ request, signal }): Results[number] => {
     // Skip a command whose client has given up: the state may include that client's later writes,
     // which the command would overwrite. Also defer commands beyond the round's size or time limit.
-    if (signal.aborted || isOver || interrupted.has(signal)) {
+    if (signal.aborted || isOver || interrupted?.has(signal) === true) {
       return { status: "deferred" };
     }
 
@@ -82,6 +90,7 @@ export function evaluateAll(
     const hadParsed = first.hasParsedDocument;
     const result = evaluateAtMostOnce(request, ownStates, states);
     if (result.status === "refused" && request.send?.isFollowed === true) {
+      interrupted ??= new Set();
       interrupted.add(signal);
     }
 

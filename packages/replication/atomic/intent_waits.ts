@@ -6,6 +6,11 @@ import { type Settler, withReceipts } from "../paxos/transaction.ts";
 /** Is called at the start of each wait for the intent that a transaction has on a key. */
 export type OnIntentWait = (key: string, ended: Promise<unknown>) => void;
 
+/** Whether a state needs {@linkcode IntentWaits.findBase} before a round can build on it. */
+export function hasMetTransaction({ intent, missedResolution }: CurrentState): boolean {
+  return intent !== undefined || missedResolution !== undefined;
+}
+
 /** Remembers what the earlier rounds of one proposer have met. */
 export class IntentWaits {
   readonly #settler: Settler;

@@ -78,6 +78,7 @@ export class KeyState {
 
   /** The key as the next change will find it. Call `readClock` and `finish` first. */
   get found(): FoundKey {
+    assertInvariant(this.#now > 0 && this.#draft.isEmpty, "a key is shown with its time and bytes");
     const version = withoutBallot(this.#replaced?.version ?? "");
     return { current: currentValueOf(this.#visible), version };
   }

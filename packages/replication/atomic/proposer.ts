@@ -26,7 +26,8 @@ import {
   type Results,
 } from "./evaluate.ts";
 import { KeyState } from "./key_state.ts";
-import { IntentWaits, type OnIntentWait } from "./intent_waits.ts";
+import { hasMetTransaction, IntentWaits, type OnIntentWait } from "./intent_waits.ts";
+import { forbidAwait } from "./no_await.ts";
 
 /** A key is contended if two nodes propose changes of it within this time. */
 const CONTENTION_WINDOW_MS = 250;
@@ -65,8 +66,9 @@ export class Proposer {
   readonly #commands: readonly PendingUpdate[];
   readonly #signal: AbortSignal;
   readonly #ballots: Ballots;
-  readonly #intentWaits: IntentWaits;
+  readonly #onIntentWait: OnIntentWait | undefined;
   readonly #ownAttempts = new Map<string, Results>();
+  #intentWaits: IntentWaits | undefined;
   /** The results of each Accept that has been sent, and that no decision has superseded. */
   #proposed: Results[] = [];
 
@@ -86,7 +88,7 @@ export class Proposer {
     if (after !== undefined) {
       this.#ballots.exceed(after);
     }
-    this.#intentWaits = new IntentWaits(node.settler, signal, onIntentWait);
+    this.#onIntentWait = onIntentWait;
   }
 
   /** Whether a command may take effect although its caller gets an error now. */
@@ -104,7 +106,11 @@ export class Proposer {
         break;
       }
       const decided = await this.#run(round);
-      if (decided !== "restart") {
+      if (decided === "outbid") {
+        await this.#ballots.backOff();
+      } else if (decided === "prepare-again") {
+        this.#ballots.recordWait();
+      } else {
         return decided;
       }
     }
@@ -114,42 +120,41 @@ export class Proposer {
   }
 
   /** One round of Paxos. */
-  async #run(round: Round<Results>): Promise<Decided | "restart"> {
+  async #run(round: Round<Results>): Promise<Decided | "outbid" | "prepare-again"> {
     const [replicas, key, { ballot }] = [this.#replicas, this.#key, round];
 
     // 1. Prepare.
     const votes = await replicas.poll({ key, ballot });
-    if (await this.#ballots.backOffIfOutbid(votes)) {
-      return "restart";
+    if (this.#ballots.isOutbid(votes)) {
+      return "outbid";
     }
-    const current = await this.#findBase(ballot, votes);
+    const found = findCurrentState(votes, this.#node.times());
+    const current = hasMetTransaction(found) ? await this.#findBase(ballot, found) : found;
     if (current === "prepare-again") {
-      return "restart";
+      return current;
     }
-    const fullDisks = await this.#writeBackBase(current);
+    const fullDisks = current.partialWrite && (await this.#writeBackBase(current));
 
     // 2. Evaluate. Do not await anything between here and the Accept. A command could time out
     // meanwhile and be reported as `not-applied`, although its result is about to be proposed.
+    const assertNoAwait = forbidAwait("a result is proposed as soon as it is evaluated");
     const { entry, results, proposal } = this.#evaluate(round, current, fullDisks);
-    const outcome = this.#outcomeOf(entry, results, this.#isContended(round, current));
+    const decided = this.#outcomeOf(entry, results, this.#isContended(round, current));
     if (proposal === undefined) {
-      if (current.kind === "committed" && current.partialWrite !== undefined) {
-        await replicas.writeBack(current.partialWrite);
-      }
-      const isOutbid = current.hasIntent && !(await this.#replaceIntent(ballot, current));
-      return isOutbid ? "restart" : { ...outcome, acked: 0 };
+      return (await this.#endUnchanged(ballot, current)) ?? decided;
     }
 
     // 3. Accept.
     this.#checkSpace(entry, votes);
     this.#recordAttempt(round, current, results);
-    if (await this.#ballots.backOffIfOutbid(await replicas.poll({ key, ballot, proposal }))) {
+    assertNoAwait();
+    if (this.#ballots.isOutbid(await replicas.poll({ key, ballot, proposal }))) {
       // Do not retry a delete whose write-back has failed. The next Prepare could miss the value,
       // and propose an older state, which would not supersede the proposal that was just sent.
       if (fullDisks !== undefined) {
         throw fullDisks;
       }
-      return "restart";
+      return "outbid";
     }
 
     // 4. Commit. This supersedes all other attempts, even those with a command that is now refused.
@@ -157,17 +162,14 @@ export class Proposer {
     this.#proposed = [results];
     const { acked } = await (replicas.ignoringIntents().store([entry])[0] as Promise<Acks>);
     this.#node.shrinker.shrinkUpdate(key, ballot, proposal);
-    return { ...outcome, acked };
+    decided.acked = acked;
+    return decided;
   }
 
   /** Returns the state that the votes show, once any transaction with an intent on it has ended. */
-  async #findBase(ballot: string, votes: readonly Vote[]): Promise<CurrentState | "prepare-again"> {
-    const found = findCurrentState(votes, this.#node.times());
-    const current = await this.#intentWaits.findBase(this.#key, ballot, found);
-    if (current === "prepare-again") {
-      this.#ballots.recordWait();
-    }
-    return current;
+  #findBase(ballot: string, found: CurrentState): Promise<CurrentState | "prepare-again"> {
+    this.#intentWaits ??= new IntentWaits(this.#node.settler, this.#signal, this.#onIntentWait);
+    return this.#intentWaits.findBase(this.#key, ballot, found);
   }
 
   /**
@@ -191,12 +193,14 @@ export class Proposer {
     }
   }
 
-  /**
-   * Ends a round that has changed nothing on a key with an intent. Returns false if it is outbid.
-   */
-  async #replaceIntent(ballot: string, current: CurrentState): Promise<boolean> {
-    const accept = intentReplacementFor({ key: this.#key, ballot, current });
-    return !(await this.#ballots.backOffIfOutbid(await this.#replicas.poll(accept)));
+  /** Ends a round that has changed nothing. The state that it reports must be on a majority. */
+  async #endUnchanged(ballot: string, current: CurrentState): Promise<"outbid" | undefined> {
+    if (current.kind === "committed" && current.partialWrite !== undefined) {
+      await this.#replicas.writeBack(current.partialWrite);
+    }
+    const accept = current.hasIntent && intentReplacementFor({ key: this.#key, ballot, current });
+    const isOutbid = accept !== false && this.#ballots.isOutbid(await this.#replicas.poll(accept));
+    return isOutbid ? "outbid" : undefined;
   }
 
   /** Returns the next state, the commands' results, and the proposal if they need one. */
@@ -207,7 +211,7 @@ export class Proposer {
     const pending = earlierResults === undefined ? this.#commands : [];
     const receipts = new Receipts(current.receipts, versionTime(ballot));
     const state = new KeyState(this.#key, current.entry, { ballot, clock, receipts });
-    const results = evaluateAll(new Map([[this.#key, state]]), pending);
+    const results = evaluateAll(new Map<string, KeyState>().set(this.#key, state), pending);
     const entry = state.finish();
 
     // Go on without the write-back only for a delete, with which clients free space.
@@ -232,9 +236,14 @@ export class Proposer {
     }
   }
 
-  #outcomeOf(entry: Entry, results: Results, isContended: boolean): Omit<Decided, "acked"> {
+  #outcomeOf(entry: Entry, results: Results, isContended: boolean): Decided {
     const contendedKeys = isContended ? new Set([this.#key]) : NO_KEYS;
-    return { committed: new Map([[this.#key, entry]]), results, contendedKeys };
+    return {
+      committed: new Map<string, Entry>().set(this.#key, entry),
+      results,
+      acked: 0,
+      contendedKeys,
+    };
   }
 
   /** Whether another node has just changed the key, even if its round has not met this one. */

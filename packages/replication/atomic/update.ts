@@ -1,6 +1,6 @@
 // An *atomic update* is a write that depends on the current value: a conditional write, `touch`,
 // `increment`, `patch` or `modify`. Each is a change function (change.ts), waits in the queue of
-// its key (gate/update_queue.ts), and is decided by Paxos (proposer.ts). It needs a majority of the
+// its key (update_queue.ts), and is decided in a round (round.ts). It needs a majority of the
 // replicas at every consistency level, and never degrades. One that changes nothing may need no
 // round (read_only_update.ts).
 import { type ConsistencyLevel, DndError, hasCode } from "@dnd/api";
@@ -9,24 +9,16 @@ import { type Entry, partitionOf } from "@dnd/protocol";
 import { assertInvariant } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import type { Run, RunResult, WriteAck, WriteOperation } from "../coordinator/operation.ts";
-import {
-  type Consistency,
-  needsQuorum,
-  requiredResponses,
-  strictLevel,
-} from "../coordinator/policy/levels.ts";
+import { needsQuorum, requiredResponses, strictLevel } from "../coordinator/policy/levels.ts";
 import { awaitSecondClock } from "../coordinator/policy/lookup.ts";
 import { Strict } from "../coordinator/policy/strict.ts";
 import type { Acks } from "../coordinator/replicas.ts";
 import { toClientEntry } from "../replica/replica.ts";
 import type { UpdateGuard } from "./change.ts";
-import { type Command, type Decided, reportsWrite } from "./evaluate.ts";
-import type { CommandResult } from "./key_state.ts";
+import { reportsWrite } from "./evaluate.ts";
 import { toUpdateRequest } from "./operations.ts";
 import { keyedSendOf } from "./recorded_response.ts";
-
-/** The result of one update, and the commit that it was part of. */
-export type CommittedResult = CommandResult & Omit<Decided, "results">;
+import type { Requester, UpdateQueue } from "./update_queue.ts";
 
 /** What an update needs of the gate's ticket (gate/ticket.ts). */
 export interface UpdateTicket extends UpdateGuard {
@@ -35,11 +27,10 @@ export interface UpdateTicket extends UpdateGuard {
   readonly attempt: number | undefined;
   /** When the request was received, in milliseconds since the Unix epoch. */
   readonly arrivalTime: number;
-  readonly trace: Consistency["trace"];
+  readonly request: Requester;
+  readonly updates: UpdateQueue;
   /** Runs a read of values that have this many bytes, once the node has the memory for them. */
   runLoad<T>(bytes: number, load: () => Promise<T>): Promise<T>;
-  /** @throws {DndError} with the outcome `unknown` if the update may still take effect */
-  submit(command: Command, signal: AbortSignal): Promise<CommittedResult>;
 }
 
 export interface UpdateOptions {
@@ -67,9 +58,10 @@ export async function update(
   const { w, maxValueBytes = Infinity } = options;
   const { attempt, arrivalTime } = ticket;
   const [{ key }] = run;
-  const isLevelOne = w !== undefined && !needsQuorum(w);
-  const level = isLevelOne ? "quorum" : strictLevel(w);
-  await awaitReplicas(context, [key], level, ticket.signal);
+  const level = updateLevelOf(w);
+  if (mustProbeReplicas(context, [key], level)) {
+    await probeReplicas(context, [key], level, ticket.signal);
+  }
   const required = requiredResponses(placement, level, partitionOf(key));
   let isContended = false;
   let repeatCount = 0;
@@ -77,12 +69,13 @@ export async function update(
   // A round commits only to a majority, because updates of all consistency levels share it. If `w`
   // requires more replicas, send the committed entry again and wait for that many. Updates from the
   // same round share that write.
-  const confirmations = new Map<Entry, Promise<Acks[]>>();
+  let confirmations: Map<Entry, Promise<Acks[]>> | undefined;
   const confirm = async (committed: Entry | undefined) => {
     assertInvariant(committed !== undefined, "a round that reports a write has committed its key");
-    const replicas = new Strict(context, { level, signal: ticket.signal, trace: ticket.trace });
-    const stored = confirmations.get(committed) ?? Promise.all(replicas.store([committed]));
-    confirmations.set(committed, stored);
+    confirmations ??= new Map();
+    const stored = confirmations.getOrInsertComputed(committed, () =>
+      Promise.all(replicasFor(context, ticket, level).store([committed])),
+    );
     const [{ acked }] = (await stored) as [Acks];
     return acked;
   };
@@ -98,21 +91,22 @@ export async function update(
     // Allow a short-lived tombstone only for an increment at `w=one`, since rate limiters create
     // many such keys. Any other key may be a lock, whose fencing token could go down if its newest
     // tombstone were purged while an absent replica kept an older one.
-    request.mayLeaveShortTombstone = operation.op === "increment" && isLevelOne;
+    request.mayLeaveShortTombstone =
+      operation.op === "increment" && w !== undefined && !needsQuorum(w);
 
-    const result = await ticket.submit(request, signal);
-    const { status, outcome, entry } = result;
-    isContended ||= result.contendedKeys.has(key);
+    const result = await ticket.updates.submit(request, signal, ticket.request);
+    const { status, outcome, entry, round } = result;
+    isContended ||= round.contendedKeys.has(key);
     if (status === "refused") {
       throw (outcome as PromiseRejectedResult).reason;
     }
     repeatCount += Number(status === "repeated" && attempt === undefined);
 
     // An update that changed nothing, such as the delete of an absent key, has no write to confirm.
-    const isConfirmed = !reportsWrite(result) || result.acked >= required;
+    const isConfirmed = !reportsWrite(result) || round.acked >= required;
     const acked = isConfirmed
-      ? Math.max(result.acked, required)
-      : await confirm(result.committed.get(key));
+      ? Math.max(round.acked, required)
+      : await confirm(round.committed.get(key));
 
     if (outcome.status === "rejected" || operation.op === "modify") {
       return outcome;
@@ -123,28 +117,49 @@ export async function update(
     return { status: "fulfilled", value: ack };
   };
 
-  const results = await applyUntilFailure(run, apply, ticket.signal);
+  const results =
+    run.length === 1
+      ? [await apply(run[0], 0, ticket.signal)]
+      : await applyUntilFailure(run, apply, ticket.signal);
   return { results, isDegraded: false, isContended, repeatCount };
 }
 
-/** Waits until a round may begin. */
-export async function awaitReplicas(
+/** Returns the level at which a round confirms its writes, which is at least a majority. */
+export function updateLevelOf(w: ConsistencyLevel = "quorum"): ConsistencyLevel {
+  return needsQuorum(w) ? strictLevel(w) : "quorum";
+}
+
+/** Returns the replicas for what a request does outside its round. */
+export function replicasFor(
+  context: NodeContext,
+  { signal, request }: UpdateTicket,
+  level: ConsistencyLevel = "quorum",
+): Strict {
+  return new Strict(context, { level, signal, trace: request.trace });
+}
+
+/** Whether a command needs {@linkcode probeReplicas} before its round. */
+export function mustProbeReplicas(
+  { map, placement }: NodeContext,
+  keys: readonly string[],
+  level: ConsistencyLevel,
+): boolean {
+  const exceedsMajority = (key: string) =>
+    requiredResponses(placement, level, partitionOf(key)) >
+    requiredResponses(placement, "quorum", partitionOf(key));
+  return (level !== "quorum" && keys.some(exceedsMajority)) || map.clock.isAlone;
+}
+
+export async function probeReplicas(
   context: NodeContext,
   keys: readonly string[],
   level: ConsistencyLevel,
   signal: AbortSignal,
 ): Promise<void> {
-  const { map, placement } = context;
-  const exceedsMajority = (key: string) =>
-    requiredResponses(placement, level, partitionOf(key)) >
-    requiredResponses(placement, "quorum", partitionOf(key));
-
-  if ((level !== "quorum" && keys.some(exceedsMajority)) || map.clock.isAlone) {
-    // Query the replicas first, so that the update fails without any effect if too few are up.
-    await Promise.all(new Strict(context, { level, signal }).lookUp(keys, "version"));
-    // Wait for a peer's time. Ballots and TTLs depend on the clock, and this node's may be wrong.
-    await awaitSecondClock(context, signal);
-  }
+  // Query the replicas first, so that the update fails without any effect if too few are up.
+  await Promise.all(new Strict(context, { level, signal }).lookUp(keys, "version"));
+  // Wait for a peer's time. Ballots and TTLs depend on the clock, and this node's may be wrong.
+  await awaitSecondClock(context, signal);
 }
 
 /**
@@ -159,7 +174,7 @@ async function applyUntilFailure(
   apply: Apply,
   signal: AbortSignal,
 ): Promise<Result[]> {
-  if (run.length === 1 || signal.aborted) {
+  if (signal.aborted) {
     return Promise.all(run.map((operation, position) => apply(operation, position, signal)));
   }
 

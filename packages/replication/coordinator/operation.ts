@@ -166,6 +166,16 @@ export function checkOperation(operation: Operation, maxValueBytes: number = Inf
   }
 }
 
+/** @throws {DndError} if an operation is invalid, or does not continue its run */
+export function checkRun(run: Run, maxValueBytes: number | undefined): void {
+  run.forEach((operation, position) => {
+    checkOperation(operation, maxValueBytes);
+    if (position > 0 && !continuesRun(run[position - 1] as Operation, operation)) {
+      throw invalidArgument("Cannot execute a run whose keys, kinds or timestamps do not fit");
+    }
+  });
+}
+
 /** @throws {DndError} `value-too-large` */
 export function checkValueSize(bytes: Uint8Array, maxValueBytes: number): void {
   if (bytes.length > maxValueBytes) {

@@ -8,15 +8,31 @@ import { type NodeContext, replicaOf } from "../context.ts";
 import { isOutOfReach } from "../coordinator/policy/availability.ts";
 import { majorityOf, needsQuorum } from "../coordinator/policy/levels.ts";
 
-/** Whether an operation needs more of the key's replicas than are working. */
-export function isBlocked(
+interface Demand {
+  kind: OperationKind;
+  level: ConsistencyLevel;
+}
+
+/** Whether an operation needs more of some key's replicas than are working. */
+export function isAnyBlocked(
   context: NodeContext,
-  key: string,
-  { kind, level }: { kind: OperationKind; level: ConsistencyLevel },
+  keys: readonly string[],
+  demand: Demand,
+  stage: Stage,
+): boolean {
+  const { routingTable } = context.placement;
+  // A transaction may have thousands of keys, but few lists of replicas.
+  const lists = new Set(keys.map((key) => routingTable.replicasOf(partitionOf(key))));
+  return lists.values().some((replicaIds) => isBlocked(context, replicaIds, demand, stage));
+}
+
+function isBlocked(
+  context: NodeContext,
+  replicaIds: readonly string[],
+  { kind, level }: Demand,
   stage: Stage,
 ): boolean {
   const { map, placement } = context;
-  const replicaIds = placement.routingTable.replicasOf(partitionOf(key));
 
   // Check the local disk first: a write at `w=one` waits for it, however many other replicas work.
   if (kind === "write" && !needsQuorum(level) && replicaIds.includes(placement.self.id)) {

@@ -133,6 +133,7 @@ export class Bulkhead {
     this.#running.get(share)?.release(bytes);
   }
 
+  /** Does nothing for a share that is not held. */
   release(share: Share): void {
     const budget = this.#running.get(share);
     if (budget === this.#blocked) {

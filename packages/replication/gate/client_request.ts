@@ -11,7 +11,7 @@ import {
   type SharedDeadlines,
   withTimeout,
 } from "@dnd/async";
-import type { LockWaitTrace } from "../coordinator/policy/levels.ts";
+import type { RoundTrace } from "../atomic/round.ts";
 
 /** A request that has waited this long, or half of a longer timeout, is no longer started. */
 const MAX_DELAY_MS = DEFAULT_TIMEOUT_MS / 2;
@@ -53,15 +53,11 @@ export interface NetworkClient {
 }
 
 /** Follows a request for the log of slow operations. */
-export interface RequestTrace extends LockWaitTrace {
+export interface RequestTrace extends RoundTrace {
   /** Records that the request has left a queue. The time until the last call counts as queued. */
   recordStart(): void;
   /** Records that an update has joined the queue of its key, behind this many others. */
   recordQueuePosition?(position: number): void;
-  /** Records that an update starts over, because its round has lost to another node's. */
-  recordConflict?(): void;
-  /** Records the size of a value that the request has sent, read or updated. */
-  recordValue?(bytes: number): void;
 }
 
 /** Options of {@linkcode ClientRequest}. */

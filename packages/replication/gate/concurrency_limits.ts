@@ -71,7 +71,7 @@ export interface RoundSize {
   inputBytes: readonly number[];
   /** How many updates return a copy of the value. */
   documentCount: number;
-  /** Looks up the size of the keys' current values. It must not reject. */
+  /** Looks up the size of the keys' current values. */
   measureValue(): Promise<number>;
 }
 
@@ -200,15 +200,41 @@ export class ConcurrencyLimits {
     const hasSmallInput = claim.inputBytes <= SMALL_VALUE_BYTES;
     if (hasSmallInput && this.#unmeasuredKeys + keys.length <= MAX_UNMEASURED_KEYS) {
       this.#unmeasuredKeys += keys.length;
-      return round().finally(() => (this.#unmeasuredKeys -= keys.length));
+      try {
+        return await round();
+      } finally {
+        this.#unmeasuredKeys -= keys.length;
+      }
     }
 
     // Look the size up within the share of a small round, which most rounds then simply keep.
-    const { small } = this.#rounds;
-    const smallShare = { bytes: REQUEST_BYTES, claim };
-    await small.acquire(smallShare);
-    const valueBytes = await size.measureValue();
+    let bulkhead = this.#rounds.small;
+    let share = { bytes: REQUEST_BYTES, claim };
+    if (!bulkhead.tryAcquire(share)) {
+      await bulkhead.acquire(share);
+    }
 
+    try {
+      const needed = this.#shareOf(size, await size.measureValue());
+      if (needed.bulkhead !== bulkhead || needed.bytes > share.bytes) {
+        bulkhead.release(share);
+        bulkhead = needed.bulkhead;
+        share = { bytes: needed.bytes, claim };
+
+        const isUnforeseen = bulkhead !== this.#roundsOf(Math.max(...size.inputBytes));
+        if (isUnforeseen && bulkhead.isOverloaded) {
+          claim.onOverload?.();
+        }
+        await bulkhead.acquire(share);
+      }
+      return await round();
+    } finally {
+      bulkhead.release(share);
+    }
+  }
+
+  #shareOf(size: RoundSize, valueBytes: number): { bulkhead: Bulkhead; bytes: number } {
+    const { keys } = size;
     const largestBytes = Math.max(valueBytes, ...size.inputBytes);
     const totalBytes = size.inputBytes.reduce(
       (sum, bytes) => sum + bytes,
@@ -220,19 +246,7 @@ export class ConcurrencyLimits {
       keyBytes +
       ROUND_BYTES_PER_VALUE_BYTE * Math.max(largestBytes, Math.min(totalBytes, MAX_BATCH_BYTES));
     const bulkhead = keyBytes > MAX_BATCH_BYTES ? this.#rounds.large : this.#roundsOf(largestBytes);
-    if (bulkhead === small && bytes <= REQUEST_BYTES) {
-      return round().finally(() => small.release(smallShare));
-    }
-
-    small.release(smallShare);
-    const isUnforeseen = bulkhead !== this.#roundsOf(Math.max(...size.inputBytes));
-    if (isUnforeseen && bulkhead.isOverloaded) {
-      claim.onOverload?.();
-    }
-
-    const share = { bytes: Math.max(bytes, REQUEST_BYTES), claim };
-    await bulkhead.acquire(share);
-    return round().finally(() => bulkhead.release(share));
+    return { bulkhead, bytes: Math.max(bytes, REQUEST_BYTES) };
   }
 
   #bulkheadOf({ kind, level, bytes, keyCount = 1 }: OperationClass): Bulkhead {

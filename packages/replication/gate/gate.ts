@@ -1,49 +1,55 @@
-// Every place at which a request waits before it starts, and every reason for refusing it:
+// The stages that a request passes before it starts, in this order:
 //
 //     stage                    waits for                          refuses if
-//     admission.ts             a time slice of the event loop     its queue is overloaded
-//     concurrency_limits.ts    a share of memory                  the same, or after 5 s
-//     startup_barrier.ts          a new node to find its cluster     the node is closing
-//     the quarantine                                              the store is outdated
-//     update_queue.ts          the previous round of its key      that queue is full
-//     overdue_writes.ts                                           it would undo a newer write
+//     admission.ts             a time slice of the event loop;    its queue is overloaded, or it
+//                              a slot, for a range of keys        has waited for too long
+//     this file                a turn of the event loop, once     100,000 keys and pages are in
+//                              in 128 reads                       progress
+//     concurrency_limits.ts    a share of memory                  as the first, or too many writes
+//                                                                 are blocked
+//     startup_barrier.ts       a new node to find its cluster     it finds none, or is closing
+//     replica/quarantine.ts                                       the store is outdated
 //
 // A front end passes the first stage itself, before it parses a request, and an embedded caller
-// skips it. The last two are reached through the request's ticket (ticket.ts).
+// skips it. A range of keys takes no share. Neither does an update, or a transaction that writes:
+// it goes on to the queues of its keys (atomic/update_queue.ts), whose round takes one share for
+// all its commands (round_share.ts).
+//
+// Two more checks are reached through the request's ticket (ticket.ts). A transaction that reads
+// large values waits for a second share, and a write is refused if it is overdue
+// (overdue_writes.ts). Long work is paced before it gets here (bulk_writes.ts).
 import { type ConsistencyLevel, DEADLINE_GRACE_MS, DEFAULT_TIMEOUT_MS, DndError } from "@dnd/api";
 import { MAX_QUEUED_ITEMS, performance, setImmediate, SharedDeadlines, sleep } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
+import { UpdateQueue } from "../atomic/update_queue.ts";
 import type { NodeContext } from "../context.ts";
 import type { Run } from "../coordinator/operation.ts";
 import { type Consistency, needsQuorum } from "../coordinator/policy/levels.ts";
 import { Admission } from "./admission.ts";
-import { isBlocked, wasCutOff } from "./blocked.ts";
+import { isAnyBlocked, wasCutOff } from "./blocked.ts";
 import type { ClientRequest } from "./client_request.ts";
 import { ConcurrencyLimits, type OperationClass } from "./concurrency_limits.ts";
 import { OverdueWrites } from "./overdue_writes.ts";
+import { runWithShare } from "./round_share.ts";
 import type { StartupBarrier } from "./startup_barrier.ts";
 import { type Issuer, Ticket } from "./ticket.ts";
-import { UpdateQueue } from "./update_queue.ts";
 
 const DRAIN_POLL_INTERVAL_MS = 10;
 const READS_PER_YIELD = 128;
 
-/** Runs of one kind, on different keys with the same replicas. */
-export interface KeySet extends OperationClass {
+/** A read, a write, an update or a transaction, as the gate sees it. */
+export interface KeyAccess extends OperationClass {
+  keys: readonly string[];
+}
+
+/** Runs of one kind, one for each of some keys with the same replicas. */
+export interface KeySet extends KeyAccess {
+  keys: string[];
   runs: Run[];
 }
 
 /** Starts the runs of a set. It is called again for one that a starting node could not serve. */
-export type SetWork<T> = (
-  runs: readonly Run[],
-  ticket: Ticket,
-  consistency: Consistency,
-) => Promise<T>[];
-
-interface Caller<T> {
-  resolve: (result: T) => void;
-  reject: (error: unknown) => void;
-}
+type SetWork<T> = (runs: readonly Run[], consistency: Consistency) => Promise<T>[];
 
 export interface GateOptions {
   /** The level of a read, a list or a write that names none. Default: `prefer-quorum`. */
@@ -76,50 +82,55 @@ export class Gate {
       events,
       limits: this.#limits,
       overdue: new OverdueWrites(map, pauses, (key, since) => wasCutOff(context, key, since)),
-      updates: new UpdateQueue(context, this.#limits),
+      updates: new UpdateQueue(context, (batch, round) =>
+        runWithShare(context, this.#limits, batch, round),
+      ),
     };
   }
 
-  /** Runs a read of a range of keys. It settles by the deadline, although the work may go on. */
-  run<T>(request: ClientRequest, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    return this.#enter(request, 1, true, (signal) => {
-      const attempt = () =>
-        this.#context.quarantine.guard(() => work(signal), { isReadOnly: true });
-      return this.startup.run(attempt, { signal });
-    });
+  /**
+   * Runs an access that ends as a whole. It settles by the deadline, although the work may go on.
+   */
+  run<T>(
+    request: ClientRequest,
+    access: KeyAccess,
+    work: (consistency: Consistency) => Promise<T>,
+  ): Promise<T> {
+    const writtenKeys = access.kind === "read" ? undefined : access.keys;
+    return this.#enterWithShare(request, access, 1, (consistency) =>
+      this.#start(() => work(consistency), consistency.signal, writtenKeys),
+    );
   }
 
   /** Like {@linkcode run}, for a set of keys. It waits as one, but each key ends on its own. */
   runEach<T>(request: ClientRequest, set: KeySet, work: SetWork<T>): Promise<T>[] {
-    const { kind, level, runs } = set;
-    const callers: Caller<T>[] = [];
-    const results = runs.map(
-      () => new Promise<T>((resolve, reject) => callers.push({ resolve, reject })),
-    );
+    const { kind, runs } = set;
+    const callers = runs.map(() => Promise.withResolvers<T>());
 
-    const start = (signal: AbortSignal, releaseKey?: () => void) => {
-      const whileFetching = <R>(fetch: Promise<R>) => this.#limits.whileFetching(level, fetch);
-      const consistency = { level, signal, whileFetching, trace: request.trace };
-      const started = this.#start(request, set, consistency, work);
-      return Promise.all(
-        callers.map(({ resolve, reject }, position) =>
-          (started[position] as Promise<T>).then(resolve, reject).then(releaseKey),
-        ),
-      );
-    };
-    const ended = this.#enter(request, runs.length, kind === "read", (signal) =>
-      // An update takes no share, because its round takes one for all the updates in it.
-      kind === "update"
-        ? start(signal)
-        : this.#limits.run(set, (releaseKey) => start(signal, releaseKey), {
-            request,
-            signal,
-            isBlocked: (stage) => isBlocked(this.#context, runs[0]?.[0].key ?? "", set, stage),
-            isCached: () => kind === "read" && !needsQuorum(level) && this.#areCached(runs),
-          }),
-    );
+    const ended = this.#enterWithShare(request, set, runs.length, (consistency, releaseKey) => {
+      // The first key that is let through starts them all, unless each may have to start again.
+      const isShared = this.startup.isOpen;
+      let started: Promise<T>[] | undefined;
+      const startKey = ({ resolve, reject }: PromiseWithResolvers<T>, position: number) => {
+        const run = runs[position] as Run;
+        const attempt = () =>
+          (isShared
+            ? (started ??= work(runs, consistency))[position]
+            : work([run], consistency)[0]) as Promise<T>;
+        const writtenKeys = kind === "read" ? undefined : [run[0].key];
+        return this.#start(attempt, consistency.signal, writtenKeys)
+          .then(resolve, reject)
+          .then(releaseKey);
+      };
+      return Promise.all(callers.map(startKey));
+    });
     ended.catch((error: unknown) => callers.forEach(({ reject }) => reject(error)));
-    return results;
+    return callers.map(({ promise }) => promise);
+  }
+
+  /** Like {@linkcode run}, for a read of a range of keys. */
+  runRange<T>(request: ClientRequest, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    return this.#enter(request, 1, true, (signal) => this.#start(() => work(signal), signal));
   }
 
   issueTicket(request: ClientRequest, signal: AbortSignal): Ticket {
@@ -163,39 +174,49 @@ export class Gate {
     }, this.#deadlines);
   }
 
-  /** Takes a set through the startup gate and the quarantine, and starts it. */
-  #start<T>(
+  #enterWithShare<T>(
     request: ClientRequest,
-    { kind, runs }: KeySet,
-    consistency: Consistency,
-    work: SetWork<T>,
-  ): Promise<T>[] {
-    const { signal } = consistency;
-    const isReadOnly = kind === "read";
-    const attempt = (some: readonly Run[]) => {
-      // The first key that the quarantine lets through starts them all.
-      let started: Promise<T>[] | undefined;
-      const resultAt = (position: number) =>
-        (started ??= work(some, this.issueTicket(request, signal), consistency))[position];
-      return some.map((_, position) =>
-        this.#context.quarantine.guard(() => resultAt(position) as Promise<T>, { isReadOnly }),
-      );
-    };
-    if (this.startup.isOpen) {
-      return attempt(runs);
-    }
+    access: KeyAccess,
+    count: number,
+    work: (consistency: Consistency, releaseKey?: () => void) => Promise<T>,
+  ): Promise<T> {
+    const { kind, level, keys } = access;
+    const whileFetching = <R>(fetch: Promise<R>) => this.#limits.whileFetching(level, fetch);
 
-    return runs.map((run) => {
-      const writesTo = isReadOnly ? undefined : partitionOf(run[0].key);
-      return this.startup.run(() => attempt([run])[0] as Promise<T>, { signal, writesTo });
+    return this.#enter(request, count, kind === "read", (signal) => {
+      const consistency = { level, signal, whileFetching, trace: request.trace };
+      // An update takes no share, because its round takes one for all the updates in it.
+      return kind === "update"
+        ? work(consistency)
+        : this.#limits.run(access, (releaseKey) => work(consistency, releaseKey), {
+            request,
+            signal,
+            isBlocked: (stage) => isAnyBlocked(this.#context, keys, access, stage),
+            isCached: () => kind === "read" && !needsQuorum(level) && this.#areCached(keys),
+          });
     });
   }
 
+  /**
+   * Takes work through the startup barrier and the quarantine.
+   *
+   * @param writtenKeys absent for a read
+   */
+  #start<T>(
+    work: () => Promise<T>,
+    signal: AbortSignal,
+    writtenKeys?: readonly string[],
+  ): Promise<T> {
+    const isReadOnly = writtenKeys === undefined;
+    const attempt = () => this.#context.quarantine.guard(work, { isReadOnly });
+    return this.startup.isOpen ? attempt() : this.startup.run(attempt, signal, writtenKeys);
+  }
+
   /** Whether reads at `r=one` would be answered from the local cache, without a disk or a peer. */
-  #areCached(runs: readonly Run[]): boolean {
+  #areCached(keys: readonly string[]): boolean {
     const { map, placement } = this.#context;
-    return runs.every(
-      ([{ key }]) => placement.states.isInSync(partitionOf(key)) && map.reader.isCached(key),
+    return keys.every(
+      (key) => placement.states.isInSync(partitionOf(key)) && map.reader.isCached(key),
     );
   }
 }

@@ -1,5 +1,6 @@
 import { DndError } from "@dnd/api";
 import { clearInterval, offAbort, onAbort, performance, setInterval } from "@dnd/async";
+import { partitionOf } from "@dnd/protocol";
 import type { Placement } from "../placement/placement.ts";
 
 const POLL_INTERVAL_MS = 50;
@@ -20,12 +21,6 @@ const SETTLING_MS = 2_000;
  * The longest time for which the barrier retries requests. A longer startup counts as an outage.
  */
 const MAX_STARTUP_MS = 30_000;
-
-interface RequestOptions {
-  signal: AbortSignal;
-  /** The partition that the request writes to; absent for a read. */
-  writesTo?: number | undefined;
-}
 
 /** What the barrier needs to know of the node's startup. */
 interface Progress {
@@ -66,17 +61,16 @@ export class StartupBarrier {
    * Runs a request. During startup, it is retried until the signal aborts, as long as it fails
    * for lack of replicas and has had no effect.
    *
+   * @param writtenKeys the keys that the request may write. Default: none.
    * @throws {DndError} `not-ready` at the deadline or without a cluster,
    *   `closed` after {@linkcode close}
    */
-  run<T>(request: () => Promise<T>, options: RequestOptions): Promise<T> {
-    return this.isOpen ? request() : this.#runOnceStarted(request, options);
-  }
-
-  async #runOnceStarted<T>(
+  async run<T>(
     request: () => Promise<T>,
-    { signal, writesTo }: RequestOptions,
+    signal: AbortSignal,
+    writtenKeys: readonly string[] = [],
   ): Promise<T> {
+    const partitions = new Set(writtenKeys.map((key) => partitionOf(key)));
     let cause: unknown;
 
     while (this.#state === "starting") {
@@ -88,7 +82,7 @@ export class StartupBarrier {
       }
 
       try {
-        const canRoute = writesTo === undefined || this.#canRouteWrite(writesTo);
+        const canRoute = partitions.values().every((partition) => this.#canRouteWrite(partition));
         if (hasJoined && canRoute && this.#progress.isClockSettled()) {
           return await request();
         }

@@ -3,15 +3,14 @@
 import { DndError } from "@dnd/api";
 import { nextPoll, performance } from "@dnd/async";
 import type { Clock } from "@dnd/store/replica";
-import type { Command } from "../atomic/evaluate.ts";
-import type { CommittedResult, UpdateTicket } from "../atomic/update.ts";
+import type { UpdateTicket } from "../atomic/update.ts";
+import type { UpdateQueue } from "../atomic/update_queue.ts";
 import type { NodeContext } from "../context.ts";
 import type { WriteRun, WriteTicket } from "../coordinator/new_entries.ts";
 import type { Found } from "../coordinator/replicas.ts";
-import type { ClientRequest, RequestTrace } from "./client_request.ts";
+import type { ClientRequest } from "./client_request.ts";
 import type { ConcurrencyLimits } from "./concurrency_limits.ts";
 import type { OverdueWrites } from "./overdue_writes.ts";
-import type { UpdateQueue } from "./update_queue.ts";
 
 /** The parts of the gate that a ticket consults. */
 export interface Issuer extends Pick<NodeContext, "map" | "events"> {
@@ -25,16 +24,18 @@ export class Ticket implements WriteTicket, UpdateTicket {
   readonly signal: AbortSignal;
   readonly clock: Clock;
   readonly issuedAt: number;
+  readonly request: ClientRequest;
+  readonly updates: UpdateQueue;
   readonly #issuer: Issuer;
-  readonly #request: ClientRequest;
   readonly #startedAt = performance.now();
 
   constructor(issuer: Issuer, request: ClientRequest, signal: AbortSignal) {
     this.signal = signal;
     this.clock = issuer.map.clock;
     this.issuedAt = this.clock.now();
+    this.request = request;
+    this.updates = issuer.updates;
     this.#issuer = issuer;
-    this.#request = request;
   }
 
   get repairedAt(): number {
@@ -42,20 +43,16 @@ export class Ticket implements WriteTicket, UpdateTicket {
   }
 
   get attempt(): number | undefined {
-    return this.#request.attempt;
-  }
-
-  get trace(): RequestTrace | undefined {
-    return this.#request.trace;
+    return this.request.attempt;
   }
 
   get arrivalTime(): number {
-    return this.clock.now() - this.#request.elapsedMs;
+    return this.clock.now() - this.request.elapsedMs;
   }
 
   async confirm([{ key, timestamp }]: WriteRun, { record, isDegraded }: Found): Promise<void> {
     const { overdue, events } = this.#issuer;
-    const request = this.#request;
+    const request = this.request;
     const firstPhase = { durationMs: performance.now() - this.#startedAt, isDegraded };
     // A timestamp already keeps a late write from undoing a newer one.
     const mayBeOverdue = timestamp === undefined;
@@ -78,21 +75,15 @@ export class Ticket implements WriteTicket, UpdateTicket {
   }
 
   recordVersion(version: string): void {
-    this.#issuer.overdue.recordVersion(this.#request, version);
+    this.#issuer.overdue.recordVersion(this.request, version);
   }
 
   refusalOf(current: { key: string; version: string }): DndError | undefined {
-    return this.#issuer.overdue.refusalOf(this.#request, current);
+    return this.#issuer.overdue.refusalOf(this.request, current);
   }
 
   runLoad<T>(bytes: number, load: () => Promise<T>): Promise<T> {
-    return this.#issuer.limits.runLoad(bytes, load, {
-      request: this.#request,
-      signal: this.signal,
-    });
-  }
-
-  submit(command: Command, signal: AbortSignal): Promise<CommittedResult> {
-    return this.#issuer.updates.submit(command, signal, this.#request);
+    const { request, signal } = this;
+    return this.#issuer.limits.runLoad(bytes, load, { request, signal });
   }
 }

@@ -8,6 +8,7 @@
 import { DndError } from "@dnd/api";
 import { type Entry, isRecordKey, type PaxosMessage, type Vote } from "@dnd/protocol";
 import { assertInvariant, checkEntry, checkKey, versionTime } from "@dnd/store/replica";
+import { later } from "./ballots.ts";
 import { BALLOT_LIFETIME_MS, proposalIn } from "./registers.ts";
 import { decodeDecision } from "./transaction.ts";
 
@@ -76,10 +77,6 @@ export function accept(ballot: string, promised: string | undefined, now: number
  */
 export function isTooOld(ballot: string, now: number): boolean {
   return versionTime(ballot) < now - BALLOT_LIFETIME_MS;
-}
-
-function later(ballot: string, other = ""): string {
-  return ballot > other ? ballot : other;
 }
 
 /**

@@ -60,11 +60,15 @@ export function highestStamp(votes: readonly Pick<Vote, "highestBallot" | "entry
   // Include the second stamp of each stored entry. The ballot becomes the second stamp of the
   // result's version, so with a lower ballot the result would sort before the entry that it
   // replaces. First stamps do not matter, because the result inherits its own from that entry.
-  const stamps = votes.flatMap(({ highestBallot, entry }) => [
-    highestBallot,
-    secondStamp(entry?.version ?? ""),
-  ]);
-  return stamps.reduce((a, b) => (a > b ? a : b));
+  return votes.reduce(
+    (highest, { highestBallot, entry }) =>
+      later(later(highest, highestBallot), secondStamp(entry?.version ?? "")),
+    "",
+  );
+}
+
+export function later(stamp: string, other = ""): string {
+  return stamp > other ? stamp : other;
 }
 
 /** Whether a stamp is further ahead than a reservation and the drift of healthy clocks explain. */

@@ -64,7 +64,9 @@ function registerQuorumMetrics(registry: Registry, { replicator }: Core): void {
     registers: [registry],
     collect() {
       this.reset();
-      for (const [coordinator, count] of Object.entries(replicator.coordinator.operationCounts)) {
+      for (const [coordinator, count] of Object.entries(
+        replicator.coordinator.stats.operationCounts,
+      )) {
         this.inc({ coordinator }, count);
       }
     },

@@ -4,7 +4,7 @@ import type { Mutant } from "./mutant.ts";
 export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   // Updates that change nothing
   "read-only update: a refusal takes a round": {
-    file: "replication/gate/update_queue.ts",
+    file: "replication/atomic/round.ts",
     original: "decided !== undefined",
     replacement: "false",
     caughtBy: "refusals-write-nothing",
@@ -148,8 +148,8 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a refused Accept is committed": {
     file: "replication/atomic/proposer.ts",
-    original: "this.#ballots.backOffIfOutbid(await replicas.poll({ key, ballot, proposal }))",
-    replacement: "replicas.poll({ key, ballot, proposal }).then(() => false)",
+    original: "this.#ballots.isOutbid(await replicas.poll({ key, ballot, proposal }))",
+    replacement: "(await replicas.poll({ key, ballot, proposal }), false)",
     caughtBy: "contention",
   },
   "consensus: a proposal does not list the attempts that it builds on": {
@@ -196,8 +196,8 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "timeout-after-accept",
   },
   "consensus: a command that was never proposed is reported as unknown": {
-    file: "replication/gate/update_queue.ts",
-    original: "command.proposer?.mayTakeEffect(command) === true",
+    file: "replication/atomic/update_queue.ts",
+    original: "proposer?.mayTakeEffect(command) === true",
     replacement: "true",
     caughtBy: "abandoned-command",
   },
@@ -208,8 +208,8 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "abandoned-command",
   },
   "consensus: a batch ends when its first client gives up": {
-    file: "replication/gate/update_queue.ts",
-    original: "aborted.length === commands.length",
+    file: "replication/atomic/key_queues.ts",
+    original: "batch.members.every(({ item }) => item.signal.aborted)",
     replacement: "true",
     caughtBy: "abandoned-command",
   },

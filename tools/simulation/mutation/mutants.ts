@@ -462,7 +462,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   "update: a ballot competes with the stamp of an unconditional write": {
     file: "replication/paxos/ballots.ts",
     original: 'secondStamp(entry?.version ?? "")',
-    replacement: 'secondStamp(entry?.version ?? ""), entry?.version.slice(0, 19) ?? ""',
+    replacement: 'later(secondStamp(entry?.version ?? ""), entry?.version.slice(0, 19))',
     caughtBy: "updates-with-skew-2",
   },
   "update: expiry is judged as by a read": {

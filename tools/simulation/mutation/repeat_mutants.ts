@@ -16,8 +16,8 @@ export const REPEAT_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "receipt-on-minority",
   },
   "repeats: a repeat may take the read-only path": {
-    file: "replication/gate/update_queue.ts",
-    original: "&& !needsReceipts",
+    file: "replication/atomic/round.ts",
+    original: "&& !needsReceipt(request.send)",
     replacement: "",
     caughtBy: "late-copy-after-refusal",
   },

@@ -34,3 +34,34 @@ export async function mapInChunks<Item, T>(
   }
   return results.flat();
 }
+
+/** The failure of some keys, before anything was decided. Commands without them can start again. */
+export class KeyError extends Error {
+  readonly causes: ReadonlyMap<string, unknown>;
+
+  constructor(causes: ReadonlyMap<string, unknown>) {
+    super("Some keys of the round have failed");
+    this.causes = causes;
+  }
+}
+
+/**
+ * Runs a step for all keys, by default at once. It finds all that fail, or each would cost another
+ * round.
+ */
+export async function forEachKey<Item extends { key: string }, T>(
+  items: readonly Item[],
+  step: (item: Item, position: number) => Promise<T>,
+  map: typeof mapInChunks = (all, start) => Promise.all(start(all)),
+): Promise<T[]> {
+  const failures = new Map<string, unknown>();
+  const results = await map([...items.entries()], (chunk) =>
+    chunk.map(([position, item]) =>
+      step(item, position).catch((error: unknown) => void failures.set(item.key, error)),
+    ),
+  );
+  if (failures.size > 0) {
+    throw new KeyError(failures);
+  }
+  return results as T[];
+}

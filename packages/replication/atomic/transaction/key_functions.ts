@@ -10,13 +10,11 @@ import type { EntryHeader } from "@dnd/protocol";
 import { checkKey, isLive, withoutBallot } from "@dnd/store/replica";
 import type { NodeContext } from "../../context.ts";
 import type { RunResult } from "../../coordinator/operation.ts";
-import { Strict } from "../../coordinator/policy/strict.ts";
-import type { Found } from "../../coordinator/replicas.ts";
 import { MAX_DECISION_KEYS } from "../../paxos/transaction.ts";
 import type { ReadDetail } from "../../replica/replica.ts";
 import type { UpdateRequest } from "../change.ts";
 import type { KeyState } from "../key_state.ts";
-import type { UpdateOptions, UpdateTicket } from "../update.ts";
+import { replicasFor, type UpdateOptions, type UpdateTicket } from "../update.ts";
 import { MAX_TRANSACTION_BYTES, type TransactionStep, type StepResult } from "./evaluate_steps.ts";
 import { readTogether } from "./read_only.ts";
 import { checkSizes, MAX_LOADED_BYTES, submit } from "./transact.ts";
@@ -74,19 +72,12 @@ export async function readKeys(
   ticket: UpdateTicket,
   { detail = "value", beforeLoad }: ReadKeysOptions,
 ): Promise<RunResult<FoundKey<FoundValue>[]>> {
-  const { signal, trace } = ticket;
-  const replicas = new Strict(context, { level: "quorum", signal, trace });
-  const records = await readTogether(
-    replicas,
-    ticket,
-    keys,
-    detail,
-    (headers: readonly Found[]) => {
-      const bytes = detail === "value" ? checkSizes(headers) : 0;
-      beforeLoad?.(bytes);
-      return bytes;
-    },
-  );
+  const replicas = replicasFor(context, ticket);
+  const records = await readTogether(replicas, ticket, keys, detail, (headers) => {
+    const bytes = detail === "value" ? checkSizes(headers) : 0;
+    beforeLoad?.(bytes);
+    return bytes;
+  });
   if (records === undefined) {
     const change = (found: readonly FoundKey[]) => ({ changes: new Map(), result: [...found] });
     return modifyKeys(context, { keys, change }, ticket);

@@ -157,13 +157,15 @@ export class RecordSettler implements Settler {
       signal.throwIfAborted();
       const ballot = ballots.next();
       const votes = await replicas.poll({ key: record, ballot });
-      if (await ballots.backOffIfOutbid(votes)) {
+      if (ballots.isOutbid(votes)) {
+        await ballots.backOff();
         continue;
       }
 
       // Propose the decision again, or else an abort, which a later settler must find too.
       const { decision: encoded, hasEnded } = findOutcome(votes);
-      if (await ballots.backOffIfOutbid(await replicas.poll(outcomeFor(record, ballot, encoded)))) {
+      if (ballots.isOutbid(await replicas.poll(outcomeFor(record, ballot, encoded)))) {
+        await ballots.backOff();
         continue;
       }
 

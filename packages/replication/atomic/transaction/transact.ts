@@ -1,5 +1,5 @@
 // A client's transaction: its operations are checked, and become the steps of one command, which
-// waits in the queues of its keys like an update (gate/update_queue.ts). With one key, it is then
+// waits in the queues of its keys like an update (../update_queue.ts). With one key, it is then
 // decided like an update too. paxos/transaction.ts has the protocol for several.
 import {
   checkPreconditions,
@@ -20,9 +20,8 @@ import {
   valueBytesOf,
   type WriteAck,
 } from "../../coordinator/operation.ts";
-import { needsQuorum, requiredResponses, strictLevel } from "../../coordinator/policy/levels.ts";
+import { requiredResponses } from "../../coordinator/policy/levels.ts";
 import { One } from "../../coordinator/policy/one.ts";
-import { Strict } from "../../coordinator/policy/strict.ts";
 import type { Found } from "../../coordinator/replicas.ts";
 import { checkTag } from "../../coordinator/tags.ts";
 import { MAX_DECISION_BYTES } from "../../paxos/transaction.ts";
@@ -31,9 +30,12 @@ import { reportsWrite } from "../evaluate.ts";
 import { toStep } from "../operations.ts";
 import { statesOf } from "../read_only_update.ts";
 import { keyedSendOfAll } from "../recorded_response.ts";
+import type { CommittedResult } from "../round.ts";
 import {
-  awaitReplicas,
-  type CommittedResult,
+  mustProbeReplicas,
+  probeReplicas,
+  replicasFor,
+  updateLevelOf,
   type UpdateOptions,
   type UpdateTicket,
 } from "../update.ts";
@@ -90,11 +92,9 @@ export async function transact(
   options: TransactionOptions,
 ): Promise<RunResult<TransactionResult[]>> {
   const { placement, map } = context;
-  const { signal } = ticket;
   const request = toRequest(operations, ticket, options);
   const { keys } = request;
-  const level =
-    options.w === undefined || needsQuorum(options.w) ? strictLevel(options.w) : "quorum";
+  const level = updateLevelOf(options.w);
   const acksOf = (key: string, acked = 0) => {
     const required = requiredResponses(placement, level, partitionOf(key));
     const replicas = placement.preferenceList(partitionOf(key)).length;
@@ -111,7 +111,7 @@ export async function transact(
   };
 
   if (operations.every(isReadOnly)) {
-    const replicas = new Strict(context, { level: "quorum", signal, trace: ticket.trace });
+    const replicas = replicasFor(context, ticket);
     const records = await readTogether(replicas, ticket, keys, "value", checkSizes);
     if (records !== undefined) {
       const entries = records.map((record) => record && toEntry(record));
@@ -122,12 +122,12 @@ export async function transact(
   const result = await submit(context, request, ticket, { ...options, level });
   if (reportsWrite(result) && level !== "quorum") {
     // A round commits only to majorities. Send the entries again, and wait for more replicas.
-    const entries = keys.flatMap((key) => result.committed.get(key) ?? []);
-    await Promise.all(new Strict(context, { level, signal, trace: ticket.trace }).store(entries));
+    const entries = keys.flatMap((key) => result.round.committed.get(key) ?? []);
+    await Promise.all(replicasFor(context, ticket, level).store(entries));
   }
   const repeatCount = Number(result.status === "repeated" && ticket.attempt === undefined);
-  const isContended = keys.some((key) => result.contendedKeys.has(key));
-  return { ...answerWith(result.outcome, result.acked), isContended, repeatCount };
+  const isContended = keys.some((key) => result.round.contendedKeys.has(key));
+  return { ...answerWith(result.outcome, result.round.acked), isContended, repeatCount };
 }
 
 /** Has a transaction decided in a round, unless its keys are too large to load or to record. */
@@ -149,8 +149,10 @@ export async function submit(
     checkNames(found);
   }
 
-  await awaitReplicas(context, keys, level, signal);
-  const result = await ticket.submit(request, signal);
+  if (mustProbeReplicas(context, keys, level)) {
+    await probeReplicas(context, keys, level, signal);
+  }
+  const result = await ticket.updates.submit(request, signal, ticket.request);
   if (result.status === "applied") {
     context.events.emit("transactionCommit");
   }

@@ -11,18 +11,14 @@ import {
   recordKey,
   type Vote,
 } from "@dnd/protocol";
-import { diskFullError, supersedes, versionTime } from "@dnd/store/replica";
+import { supersedes } from "@dnd/store/replica";
 import type { StrictReplicas } from "../../coordinator/replicas.ts";
 import { highestStamp } from "../../paxos/ballots.ts";
 import { findCurrentState, hasOpenProposal } from "../../paxos/current_state.ts";
 import { mayPrepare } from "../../paxos/proposer.ts";
-import { Receipts } from "../../paxos/receipts.ts";
 import {
-  encodeDecision,
   entriesOf,
   intentFor,
-  MAX_DECISION_BYTES,
-  MAX_DECISION_KEYS,
   outcomeFor,
   patienceFor,
   type PreparedKey,
@@ -31,43 +27,17 @@ import {
 } from "../../paxos/transaction.ts";
 import {
   type Decided,
-  evaluateAll,
-  isApplied,
-  keysOf,
-  needsDecision,
+  keysOfAll,
   type PendingUpdate,
   reportsWrite,
   type Results,
 } from "../evaluate.ts";
-import { type CommandResult, KeyState } from "../key_state.ts";
-import { IntentWaits } from "../intent_waits.ts";
+import { hasMetTransaction, IntentWaits } from "../intent_waits.ts";
+import { forbidAwait } from "../no_await.ts";
 import { Proposer, type ProposerNode, type ProposerOptions } from "../proposer.ts";
-import { decidedBytesOf, decisionTooLargeError, MAX_TRANSACTION_BYTES } from "./evaluate_steps.ts";
-import { CHUNK_KEYS, mapInChunks } from "./in_chunks.ts";
+import { type Evaluation, evaluateWhatFits, type VotedKey } from "./decision.ts";
+import { CHUNK_KEYS, forEachKey, mapInChunks } from "./in_chunks.ts";
 import { KeyBallots } from "./key_ballots.ts";
-
-/** The failure of some keys, before anything was decided. Commands without them can start again. */
-export class KeyError extends Error {
-  readonly causes: ReadonlyMap<string, unknown>;
-
-  constructor(causes: ReadonlyMap<string, unknown>) {
-    super("Some keys of the round have failed");
-    this.causes = causes;
-  }
-}
-
-interface VotedKey extends PreparedKey {
-  votes: Vote[];
-}
-
-/** What step 3 has computed. */
-interface Evaluation {
-  decision: Decision;
-  encoded: Uint8Array;
-  results: Results;
-  /** The entry of each key once the decision is committed. */
-  committed: Map<string, Entry>;
-}
 
 /** Applies commands to their keys, in order and atomically. The counterpart of a `Proposer`. */
 export class TwoPhaseCommit {
@@ -99,7 +69,7 @@ export class TwoPhaseCommit {
     this.#node = node;
     this.#replicas = replicas;
     this.#ignoringIntents = replicas.ignoringIntents();
-    this.#keys = [...new Set(commands.flatMap(({ request }) => keysOf(request)))];
+    this.#keys = keysOfAll(commands);
     this.#commands = commands;
     this.#signal = signal;
     this.#ballots = new KeyBallots(node.clock, signal, onRetry);
@@ -189,13 +159,14 @@ export class TwoPhaseCommit {
     laterKeys: readonly string[],
     intent: Omit<Intent, "base">,
   ): Promise<Decided | "restart"> {
-    const { settler, shrinker } = this.#node;
+    const { clock, settler, shrinker } = this.#node;
     const { record } = intent;
 
     // 2. Place the intents, and 3. evaluate. Do not await anything between that and the decision. A
     //    command
     // could time out meanwhile and be reported as `not-applied`, although it will be decided.
     let evaluation: Evaluation | undefined;
+    let assertNoAwait;
     try {
       let placed = await this.#placeIntents(prepared, intent);
       if (placed !== "outbid" && laterKeys.length > 0) {
@@ -206,7 +177,11 @@ export class TwoPhaseCommit {
           : "outbid";
         placed = placedLater === "outbid" ? placedLater : [...placed, ...placedLater];
       }
-      evaluation = placed === "outbid" ? undefined : this.#evaluateWhatFits(prepared, placed);
+      assertNoAwait = forbidAwait("a decision is sent as soon as it is evaluated");
+      if (placed !== "outbid") {
+        const round = { clock, replicas: this.#replicas, commands: this.#commands };
+        evaluation = evaluateWhatFits({ ...round, prepared, entries: placed });
+      }
     } finally {
       if (evaluation === undefined) {
         this.#resolveIntents(record, prepared, undefined);
@@ -220,6 +195,7 @@ export class TwoPhaseCommit {
     // 4. Decide. From here on, a failure leaves the intents to whoever settles the transaction.
     const { decision, encoded, results, committed } = evaluation;
     this.#ownAttempts.set(ballot, results);
+    assertNoAwait();
     const votes = await this.#replicas.poll(outcomeFor(record, ballot, encoded));
     if (highestStamp(votes) > ballot && !(await settler.settle(record, this.#signal))) {
       this.#resolveIntents(record, prepared, undefined);
@@ -247,9 +223,14 @@ export class TwoPhaseCommit {
     }
 
     const times = this.#node.times();
+    const assertNoAwait = forbidAwait("all keys look for intents before any has waited for one");
     const prepared = await forEachKey(messages, async ({ key, ballot }, position) => {
       const own = votes[position] as Vote[];
-      const current = await this.#intentWaits.findBase(key, ballot, findCurrentState(own, times));
+      const found = findCurrentState(own, times);
+      assertNoAwait();
+      const current = hasMetTransaction(found)
+        ? await this.#intentWaits.findBase(key, ballot, found)
+        : found;
       if (current === "prepare-again") {
         return "restart";
       }
@@ -295,92 +276,6 @@ export class TwoPhaseCommit {
     });
   }
 
-  /**
-   * Step 3. The replicas would refuse a decision that is too large, leaving its outcome unknown.
-   * The first command is then evaluated alone, and refused if it still does not fit.
-   */
-  #evaluateWhatFits(
-    prepared: readonly VotedKey[],
-    entries: readonly (Entry | undefined)[],
-  ): Evaluation {
-    let evaluation = this.#evaluate(prepared, entries, this.#commands);
-    if (evaluation.encoded.length > MAX_DECISION_BYTES && this.#commands.length > 1) {
-      evaluation = this.#evaluate(prepared, entries, this.#commands.slice(0, 1));
-    }
-    if (evaluation.encoded.length <= MAX_DECISION_BYTES) {
-      return evaluation;
-    }
-
-    const reason = decisionTooLargeError(evaluation.encoded.length);
-    const refusal = { status: "unchanged", outcome: { status: "rejected", reason } } as const;
-    const { entry } = evaluation.results[0] as CommandResult;
-    const nothing = this.#evaluate(prepared, entries, []);
-    return { ...nothing, results: nothing.results.with(0, { ...refusal, entry }) };
-  }
-
-  /** Evaluates the first commands, and defers the others. */
-  #evaluate(
-    prepared: readonly VotedKey[],
-    entries: readonly (Entry | undefined)[],
-    commands: readonly PendingUpdate[],
-  ): Evaluation {
-    const { clock } = this.#node;
-    const states = new Map<string, KeyState>();
-    prepared.forEach(({ key, ballot, current }, position) => {
-      const receipts = new Receipts(current.receipts, versionTime(ballot));
-      states.set(key, new KeyState(key, entries[position], { ballot, clock, receipts }));
-    });
-    const bytesOf = (key: string) => decidedBytesOf((states.get(key) as KeyState).entry);
-    const fitting = commands.slice(0, countThatFit(commands, bytesOf));
-    const evaluated = evaluateAll(states, fitting);
-    const results = this.#commands.map(
-      (_, at) => evaluated[at] ?? ({ status: "deferred" } as const),
-    );
-
-    // An update commits the state that it reports, even if unchanged, as in a round of its own.
-    // That supersedes whatever an earlier send of it has proposed to a minority.
-    const restated = new Set(
-      this.#commands.flatMap(({ request }, position) =>
-        keysOf(request).length === 1 && needsDecision(results[position]) ? keysOf(request) : [],
-      ),
-    );
-
-    // A restore needs to know what the commands have read, but only if they have written anything.
-    const readKeys = new Set(
-      this.#commands.flatMap(({ request }, position) =>
-        results[position]?.status === "deferred" ? [] : keysOf(request),
-      ),
-    );
-    const hasEntries = restated.size > 0 || results.some(isApplied);
-
-    const decision: Decision = { keys: [] };
-    const committed = new Map<string, Entry>();
-    const failures = new Map<string, unknown>();
-    prepared.forEach(({ key, votes }, position) => {
-      const state = states.get(key) as KeyState;
-      const entry = state.isChanged || restated.has(key) ? state.finish() : undefined;
-      // The record is on the disks of the first key, and needs space for all values.
-      for (const each of entry?.value === undefined ? [] : [{ key, votes }, prepared[0]]) {
-        if (each !== undefined && !this.#replicas.hasSpace(each.key, each.votes)) {
-          failures.set(each.key, diskFullError());
-        }
-      }
-      const isRead = entry === undefined && hasEntries && readKeys.has(key);
-      const readVersion = isRead ? entries[position]?.version : undefined;
-      if (entry !== undefined || readVersion !== undefined || state.addedReceipts.length > 0) {
-        decision.keys.push({ key, entry, readVersion, receipts: state.addedReceipts });
-      }
-      const final = entry ?? entries[position];
-      if (final !== undefined) {
-        committed.set(key, final);
-      }
-    });
-    if (failures.size > 0) {
-      throw new KeyError(failures);
-    }
-    return { decision, encoded: encodeDecision(decision), results, committed };
-  }
-
   /** Step 6. */
   #resolveIntents(
     record: string,
@@ -416,44 +311,4 @@ function hideKeys(cause: unknown): never {
     "Too few replicas have stored the outcome of the transaction. It is applied whole or not at " +
     "all. See dnd status, and send it again with the same idempotency key to learn which";
   throw new DndError(cause.code, message, { cause });
-}
-
-/** Counts the first commands whose entries cannot exceed one decision. One alone checks its own. */
-export function countThatFit(
-  commands: readonly PendingUpdate[],
-  bytesOf: (key: string) => number,
-): number {
-  const counted = new Set<string>();
-  let bytes = 0;
-  const firstExcess = commands.findIndex(({ request }) => {
-    bytes += request.inputBytes ?? 0;
-    for (const key of keysOf(request).filter((each) => !counted.has(each))) {
-      counted.add(key);
-      bytes += bytesOf(key);
-    }
-    // Leave room for the receipts, and for results that exceed their input.
-    return bytes > MAX_TRANSACTION_BYTES / 2 || counted.size > MAX_DECISION_KEYS;
-  });
-  return firstExcess === -1 ? commands.length : Math.max(firstExcess, 1);
-}
-
-/**
- * Runs a step for all keys, by default at once. It finds all that fail, or each would cost another
- * round.
- */
-async function forEachKey<Item extends { key: string }, T>(
-  items: readonly Item[],
-  step: (item: Item, position: number) => Promise<T>,
-  map: typeof mapInChunks = (all, start) => Promise.all(start(all)),
-): Promise<T[]> {
-  const failures = new Map<string, unknown>();
-  const results = await map([...items.entries()], (chunk) =>
-    chunk.map(([position, item]) =>
-      step(item, position).catch((error: unknown) => void failures.set(item.key, error)),
-    ),
-  );
-  if (failures.size > 0) {
-    throw new KeyError(failures);
-  }
-  return results as T[];
 }

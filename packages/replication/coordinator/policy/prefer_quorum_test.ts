@@ -296,7 +296,7 @@ describe("The level prefer-quorum on running nodes", () => {
     expect(isDegraded).to.equal(true);
     expect(durationMs).to.be.within(2_000, 2_200);
     expect(textOf((await answerOf(coordinator, GET)).result)).to.equal("new");
-    expect(coordinator.degraded).to.include({ count: 2 });
+    expect(coordinator.stats.degraded).to.include({ count: 2 });
   });
 
   it("degrades if the disk of the last peer hangs, although that keeps sending notices", async () => {

@@ -3,7 +3,7 @@ import type { Mutant } from "../mutant.ts";
 /** Bugs that starve a transaction, or multiply its work. */
 export const PROGRESS_MUTANTS: Readonly<Record<string, Mutant>> = {
   "transactions: each transaction on a counter has a round of its own": {
-    file: "replication/gate/key_queues.ts",
+    file: "replication/atomic/key_queues.ts",
     original: "items: 500",
     replacement: "items: 1",
     caughtBy: "transaction-shared-counter",
@@ -21,13 +21,13 @@ export const PROGRESS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "transaction-clean-end",
   },
   "transactions: the rest of a shared round joins the next one if a key fails": {
-    file: "replication/gate/update_queue.ts",
-    original: "this.#decideRest(rest, failuresOf(rest, error), signal)",
-    replacement: "failuresOf(rest, error).map((failure) => failure ?? DEFERRED)",
+    file: "replication/atomic/round.ts",
+    original: "this.decideRest(commands, failuresOf(commands, error), signal)",
+    replacement: "failuresOf(commands, error).map((failure) => failure ?? DEFERRED)",
     caughtBy: "transaction-stream-of-unavailable-keys",
   },
   "transactions: a shared round finds one failed key at a time": {
-    file: "replication/atomic/transaction/two_phase_commit.ts",
+    file: "replication/atomic/transaction/in_chunks.ts",
     original: "void failures.set(item.key, error)",
     replacement: "Promise.reject(new KeyError(new Map([[item.key, error]])))",
     caughtBy: "transaction-stream-of-unavailable-keys",
@@ -51,7 +51,7 @@ export const PROGRESS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "transaction-large-values",
   },
   "transactions: a shared round takes more keys than it can decide": {
-    file: "replication/gate/update_queue.ts",
+    file: "replication/atomic/update_queue.ts",
     original: "keys.length > MAX_SMALL_ROUND_KEYS",
     replacement: "false",
     caughtBy: "transaction-shared-round-of-large-values",

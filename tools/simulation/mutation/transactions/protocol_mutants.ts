@@ -197,7 +197,7 @@ export const PROTOCOL_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "transaction-after-degraded-write",
   },
   "transactions: an update that changes nothing is not committed in a shared round": {
-    file: "replication/atomic/transaction/two_phase_commit.ts",
+    file: "replication/atomic/transaction/decision.ts",
     original: "|| restated.has(key)",
     replacement: "",
     caughtBy: "transaction-refusal-in-shared-round",
@@ -209,13 +209,13 @@ export const PROTOCOL_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "transaction-slow-coordinator",
   },
   "transactions: the disks of a key are not checked for space": {
-    file: "replication/atomic/transaction/two_phase_commit.ts",
+    file: "replication/atomic/transaction/decision.ts",
     original: "[{ key, votes }, prepared[0]]",
     replacement: "[prepared[0]]",
     caughtBy: "transaction-full-key",
   },
   "transactions: the disks of the record are not checked for space": {
-    file: "replication/atomic/transaction/two_phase_commit.ts",
+    file: "replication/atomic/transaction/decision.ts",
     original: "[{ key, votes }, prepared[0]]",
     replacement: "[{ key, votes }]",
     caughtBy: "transaction-full-record",
@@ -227,7 +227,7 @@ export const PROTOCOL_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "transaction-wrong-clock",
   },
   "transactions: one key fails all members of a shared round": {
-    file: "replication/gate/update_queue.ts",
+    file: "replication/atomic/round.ts",
     original: "keys.find((key) => error.causes.has(key))",
     replacement: "[...error.causes.keys()][0]",
     caughtBy: "transaction-shared-round-with-down-key",
@@ -340,10 +340,9 @@ export const PROTOCOL_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "transaction-full-with-intent",
   },
   "transactions: a wait for an intent times out with a bare error": {
-    file: "replication/gate/update_queue.ts",
-    original:
-      'batch.abort(new DndError("timeout", "Timed out waiting for the transaction on a key"));',
-    replacement: "batch.abort();",
+    file: "replication/atomic/key_queues.ts",
+    original: "batch.controller.abort(reason);",
+    replacement: "batch.controller.abort();",
     caughtBy: "transaction-timeout-behind-intent",
   },
 };

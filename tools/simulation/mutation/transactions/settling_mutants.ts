@@ -16,8 +16,8 @@ export const SETTLING_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "transactions: an abort needs no Accept": {
     file: "replication/atomic/transaction/settler.ts",
-    original: "if (await ballots.backOffIfOutbid(await replicas.poll(",
-    replacement: "if (encoded && await ballots.backOffIfOutbid(await replicas.poll(",
+    original: "if (ballots.isOutbid(await replicas.poll(",
+    replacement: "if (encoded && ballots.isOutbid(await replicas.poll(",
     caughtBy: "transaction-competing-settlers",
   },
   "transactions: a settler does not commit": {

@@ -52,14 +52,14 @@ export const SHRINKING_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "transaction-shrinking-update",
   },
   "record size: a decision that is too large is proposed": {
-    file: COORDINATOR,
+    file: "replication/atomic/transaction/decision.ts",
     original: "evaluation.encoded.length <= MAX_DECISION_BYTES",
     replacement: "true",
     caughtBy: "transaction-record-too-large",
   },
   "record size: a transaction is refused for the size of another": {
-    file: COORDINATOR,
-    original: "this.#commands.length > 1",
+    file: "replication/atomic/transaction/decision.ts",
+    original: "round.commands.length > 1",
     replacement: "false",
     caughtBy: "transaction-shared-record-too-large",
   },

@@ -17,6 +17,7 @@ import {
   onAbort,
   setImmediate,
 } from "@dnd/async";
+import { assertInvariant } from "@dnd/store/replica";
 
 /** A batch is limited, so that it blocks the event loop only briefly. Its first item is exempt. */
 const MAX_BATCH = { items: 500, keys: 1_000, bytes: 4 * 1024 * 1024 };
@@ -27,9 +28,16 @@ const MAX_QUEUED_BYTES = 256 * 1024 * 1024;
 export interface QueuedItem {
   readonly keys: readonly string[];
   readonly bytes: number;
-  /** Drops the item while it waits. */
+  /** Drops the item while it waits, and fails it while it runs. */
   readonly signal: AbortSignal;
 }
+
+/**
+ * Returns one result per item, and must not defer all. A thrown error fails all.
+ *
+ * @param signal aborts once all items have
+ */
+type RunBatch<Item, Result> = (items: Item[], signal: AbortSignal) => Promise<ItemResult<Result>[]>;
 
 interface Waiter<Item, Result> {
   readonly item: Item;
@@ -38,7 +46,9 @@ interface Waiter<Item, Result> {
   readonly places: Place<Item, Result>[];
   /** The number of its places that are behind another. */
   blockedCount: number;
-  readonly drop: () => void;
+  /** The batch in which it runs, if the members of that have different signals. */
+  batch: { members: Waiter<Item, Result>[]; controller: AbortController } | undefined;
+  readonly handleAbort: () => void;
   resolve(result: Result): void;
   reject(error: unknown): void;
 }
@@ -60,13 +70,12 @@ interface Queue<Item, Result> {
 }
 
 export class KeyQueues<Item extends QueuedItem, Result> {
-  readonly #run: (items: Item[]) => Promise<ItemResult<Result>[]>;
+  readonly #run: RunBatch<Item, Result>;
   readonly #queues = new InFlightMap<string, Queue<Item, Result>>();
   /** The items that have become the first in all their queues. */
   readonly #ready: Waiter<Item, Result>[] = [];
 
-  /** @param run returns one result per item, and must not defer all. A thrown error fails all. */
-  constructor(run: (items: Item[]) => Promise<ItemResult<Result>[]>) {
+  constructor(run: RunBatch<Item, Result>) {
     this.#run = run;
   }
 
@@ -89,19 +98,22 @@ export class KeyQueues<Item extends QueuedItem, Result> {
         state: "waiting",
         places: [],
         blockedCount: 0,
-        drop: () => this.#dropIfAborted(waiter),
+        batch: undefined,
+        handleAbort: () =>
+          waiter.state === "running" ? abandon(waiter) : this.#dropIfAborted(waiter),
         resolve,
         reject,
       };
       item.keys.forEach((key) => this.#append(waiter, key));
-      onAbort(item.signal, waiter.drop);
+      onAbort(item.signal, waiter.handleAbort);
       this.#scheduleIfReady(waiter);
     });
   }
 
   #isFull(key: string, addedBytes: number): boolean {
-    const { count = 0, bytes = 0 } = this.#queues.get(key) ?? {};
-    return count >= MAX_QUEUED_ITEMS || bytes + addedBytes > MAX_QUEUED_BYTES;
+    const queue = this.#queues.get(key);
+    const bytes = (queue?.bytes ?? 0) + addedBytes;
+    return (queue?.count ?? 0) >= MAX_QUEUED_ITEMS || bytes > MAX_QUEUED_BYTES;
   }
 
   #append(waiter: Waiter<Item, Result>, key: string): void {
@@ -145,10 +157,16 @@ export class KeyQueues<Item extends QueuedItem, Result> {
   }
 
   async #runBatch(batch: Waiter<Item, Result>[]): Promise<void> {
-    batch.forEach((waiter) => (waiter.state = "running"));
     let results: ItemResult<Result>[];
     try {
-      results = await this.#run(batch.map(({ item }) => item));
+      results = await this.#run(
+        batch.map(({ item }) => item),
+        start(batch),
+      );
+      assertInvariant(
+        results.length === batch.length && results.some((result) => result !== DEFERRED),
+        "a batch has a result for each item, and ends at least one",
+      );
     } catch (error) {
       results = batch.map(() => (error instanceof Error ? error : new Error(String(error))));
     }
@@ -181,7 +199,7 @@ export class KeyQueues<Item extends QueuedItem, Result> {
   #end(waiter: Waiter<Item, Result>): void {
     const { bytes, signal } = waiter.item;
     waiter.state = "ended";
-    offAbort(signal, waiter.drop);
+    offAbort(signal, waiter.handleAbort);
 
     for (const place of waiter.places) {
       const { queue, previous, next } = place;
@@ -209,6 +227,36 @@ export class KeyQueues<Item extends QueuedItem, Result> {
   }
 }
 
+/** Marks the members of a batch as running, and returns its signal. */
+function start<Item extends QueuedItem, Result>(members: Waiter<Item, Result>[]): AbortSignal {
+  // If all members share one abort signal, as is usual, reuse it. Creating one is expensive.
+  const { signal } = (members[0] as Waiter<Item, Result>).item;
+  const isShared = members.every(({ item }) => item.signal === signal);
+  const batch = isShared ? undefined : { members, controller: new AbortController() };
+
+  for (const member of members) {
+    assertInvariant(member.state === "waiting", "an item runs in one batch at a time");
+    member.state = "running";
+    member.batch = batch;
+  }
+  return batch?.controller.signal ?? signal;
+}
+
+/** A batch runs until all its members have aborted. One that aborts earlier fails on its own. */
+function abandon<Item extends QueuedItem, Result>(waiter: Waiter<Item, Result>): void {
+  const { batch } = waiter;
+  if (batch === undefined) {
+    return;
+  }
+  if (batch.members.every(({ item }) => item.signal.aborted)) {
+    // A wait for an intent fails with this reason, which the callers get.
+    const reason = new DndError("timeout", "Timed out waiting for the transaction on a key");
+    batch.controller.abort(reason);
+  } else {
+    waiter.reject(waiter.item.signal.reason);
+  }
+}
+
 /** Returns an item that is ready, followed by those that wait only for the items before them. */
 function batchFrom<Item extends QueuedItem, Result>(
   first: Waiter<Item, Result>,
@@ -217,7 +265,7 @@ function batchFrom<Item extends QueuedItem, Result>(
   let keyCount = first.places.length;
   let bytes = first.item.bytes;
   /** How many places of an item are directly behind a member of the batch. */
-  const reachedCounts = new Map<Waiter<Item, Result>, number>();
+  let reachedCounts: Map<Waiter<Item, Result>, number> | undefined;
 
   for (const member of batch) {
     for (const { next } of member.places) {
@@ -225,6 +273,7 @@ function batchFrom<Item extends QueuedItem, Result>(
         continue;
       }
       const { waiter } = next;
+      reachedCounts ??= new Map();
       const reachedCount = (reachedCounts.get(waiter) ?? 0) + 1;
       reachedCounts.set(waiter, reachedCount);
 
