@@ -18,7 +18,7 @@ import {
   type WriteAck,
 } from "@dnd/replication";
 import type { MemoryLease } from "../limits/byte_budget.ts";
-import type { OperationResult } from "../services/batch.ts";
+import type { OperationResult } from "../services/batch_response.ts";
 import type { WatchEvent } from "../services/watch/watch_event.ts";
 import { toDecodedItem, toItem } from "../services/item.ts";
 

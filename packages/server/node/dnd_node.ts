@@ -36,7 +36,8 @@ import { describeRing, updateRing } from "../services/admin/ring.ts";
 import { describeTop } from "../services/admin/top.ts";
 import { EMBEDDED_CALLER } from "../services/audit.ts";
 import { exportLines, importLines } from "../services/backup/backup.ts";
-import { type OperationResult, runBatch } from "../services/batch.ts";
+import { runBatch } from "../services/batch.ts";
+import type { OperationResult } from "../services/batch_response.ts";
 import { execute, requestFor, requireCluster, withDeadline } from "../services/execute.ts";
 import { toDecodedItem } from "../services/item.ts";
 import { listPage, scanEntries } from "../services/list.ts";
@@ -115,7 +116,10 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
    * credentials that a later one has revoked.
    */
   readonly #reloadQueue = new Semaphore(1);
-  /** These are not refused during a shutdown, so that an accepted call such as `update()` can take all its steps. */
+  /**
+   * These are not refused during a shutdown, so that an accepted call such as `update()` can take
+   * all its steps.
+   */
   readonly #steps: LockTarget["store"] & Pick<client.KeyValue, "transaction"> = {
     entry: async <T>(key: string, options: client.ReadOptions = {}) => {
       const { result, request } = await this.#execute({ op: "get", key }, options);

@@ -11,10 +11,8 @@ import {
   invalidArgument,
   kindOf,
   type OperationKind,
-  OPERATIONS,
 } from "@dnd/api";
 import { type Deadline, gathered, nextIteration, Semaphore } from "@dnd/async";
-import type { Entry } from "@dnd/protocol";
 import {
   type Admission,
   checkOperation,
@@ -27,18 +25,20 @@ import {
   type Run,
   type RunResult,
   valueBytesOf,
-  type WriteAck,
 } from "@dnd/replication";
 import { commandOf, Trace } from "../core/activity/trace.ts";
 import type { Core } from "../core/core.ts";
-import { keyNotFoundError, toDndError, withTimeoutAdvice } from "./errors.ts";
+import {
+  BatchResponse,
+  type OperationResult,
+  type ResponseLimits,
+  toFailedResult,
+} from "./batch_response.ts";
+import { toDndError, withTimeoutAdvice } from "./errors.ts";
 
 export const MAX_OPERATIONS = 1000;
 
 const MIB = 1024 * 1024;
-
-/** The limit on the total size of the values that one batch returns. */
-const MAX_RESPONSE_BYTES = 16 * MIB;
 
 /**
  * Limits the values that a batch loads at once. A value's size is unknown until it is loaded, so
@@ -57,31 +57,10 @@ const KEYS_PER_TICK = 128;
 /** A run with more bytes is admitted on its own. */
 const MAX_GATHERED_BYTES = 1024;
 
-/** The result of one operation. It has one of `entry`, `write` and `error`, except for a check. */
-export interface OperationResult {
-  /** The HTTP status that the operation would have had as a separate request. */
-  status: number;
-  /** The entry that a get found. */
-  entry?: Entry;
-  /** The result of a write. Its entry has a value only after an increment or a patch. */
-  write?: WriteAck;
-  error?: DndError;
-  /** Whether the answer has settled for less than a majority. */
-  isDegraded?: boolean;
-  /** Whether another node coordinates updates of the key too. */
-  isContended?: boolean;
-}
-
 /** The limits of a batch from the network. An embedded caller has none. */
-export interface ClientLimits {
+export interface ClientLimits extends ResponseLimits {
   /** Admits each set of runs like a request of its own. */
   admission: Admission;
-  /** Reserves memory for a result. */
-  tryReserve: (bytes: number) => boolean;
-  /** A get of a larger value fails, because the client prefers to fetch that alone. */
-  maxResultBytes?: number;
-  /** Receives the error of each run that fails as a whole, and of each value that is dropped. */
-  onFailure?: (error: unknown) => void;
 }
 
 interface Options extends Pick<BatchOptions, "r" | "w"> {
@@ -94,7 +73,7 @@ interface Options extends Pick<BatchOptions, "r" | "w"> {
 }
 
 /** An operation and its position in the batch. */
-interface Step {
+interface IndexedOperation {
   operation: Operation;
   index: number;
 }
@@ -137,12 +116,12 @@ export async function runBatch<Input extends Pick<Operation, "op">>(
   checkLevel(options.w);
 
   const results: OperationResult[] = [];
-  const stepsByKey = new Map<string, Step[]>();
+  const operationsByKey = new Map<string, IndexedOperation[]>();
   for (const [index, input] of inputs.entries()) {
     try {
       const operation = parse(input, index);
       checkOperation(operation, core.settings.maxValueBytes);
-      stepsByKey.getOrInsert(operation.key, []).push({ operation, index });
+      operationsByKey.getOrInsert(operation.key, []).push({ operation, index });
       if (trace !== undefined) {
         core.activity.countKey(operation.key, operation.op === "get");
       }
@@ -154,12 +133,12 @@ export async function runBatch<Input extends Pick<Operation, "op">>(
   // The overload check before routing had to guess the queue from the query, so repeat it for the
   // actual operations. A batch that joined an overloaded queue would hold its memory until it timed
   // out, at the expense of requests for other queues.
-  const isOverloaded = ({ operation }: Step) =>
+  const isOverloaded = ({ operation }: IndexedOperation) =>
     options.limits?.admission.isOverloaded(
       classOf(kindOf(operation), options, valueBytesOf(operation)),
     );
-  const keys = [...stepsByKey.values()];
-  if (keys.some((steps) => steps.some(isOverloaded))) {
+  const keys = [...operationsByKey.values()];
+  if (keys.some((ofKey) => ofKey.some(isOverloaded))) {
     throw REJECTIONS.overloaded;
   }
 
@@ -184,26 +163,6 @@ export function checkOperationCount(
   }
 }
 
-/** @param keepDocument whether the response has room for a patched document */
-export function toWriteResult(
-  { op }: Pick<Operation, "op">,
-  write: WriteAck,
-  keepDocument: (document: Uint8Array) => boolean = () => true,
-): OperationResult {
-  const { entry } = write;
-  const { returns } = OPERATIONS[op];
-  const returnsValue =
-    returns === "number" ||
-    (returns === "document" &&
-      entry.value !== undefined &&
-      entry.value.length > 0 &&
-      keepDocument(entry.value));
-  return {
-    status: returns === "existed" ? 204 : 200,
-    write: returnsValue ? write : { ...write, entry: { ...entry, value: undefined } },
-  };
-}
-
 class Batch {
   readonly #core: Core;
   readonly #options: Options;
@@ -217,7 +176,7 @@ class Batch {
     groupOf: ({ kind, bytes }) =>
       kind === "update" || bytes > MAX_GATHERED_BYTES ? undefined : kind,
   });
-  #responseBytes = 0;
+  readonly #response: BatchResponse;
   #decisiveRun: TimedRun | undefined;
 
   constructor(core: Core, options: Options, results: OperationResult[]) {
@@ -226,13 +185,14 @@ class Batch {
     this.#results = results;
     this.#deadline = options.request.createDeadline();
     this.#readDeadline = options.request.createDeadline();
+    this.#response = new BatchResponse(this.#readDeadline, options.limits);
   }
 
   /** Resolves to the slowest run of the key that has ended last. */
-  async run(keys: Step[][]): Promise<TimedRun | undefined> {
+  async run(keys: IndexedOperation[][]): Promise<TimedRun | undefined> {
     const running: Promise<void>[] = [];
-    for (const steps of keys) {
-      running.push(this.#runKey(steps));
+    for (const ofKey of keys) {
+      running.push(this.#runKey(ofKey));
       // Without admission control, nothing else would keep the event loop responsive.
       if (this.#options.limits === undefined && running.length % KEYS_PER_TICK === 0) {
         await nextIteration();
@@ -245,20 +205,20 @@ class Batch {
     return this.#decisiveRun;
   }
 
-  async #runKey(steps: Step[]): Promise<void> {
+  async #runKey(remaining: IndexedOperation[]): Promise<void> {
     let isFull = false;
     let slowest: TimedRun | undefined;
-    while (steps.length > 0) {
+    while (remaining.length > 0) {
       if (!isFull && hasCode(this.#readDeadline.signal.reason, "body-too-large")) {
         isFull = true;
         // Reads now fail wherever they are, so they need not split the updates into many runs.
-        const isRead = ({ operation }: Step) => kindOf(operation) === "read";
-        steps = [...steps.filter(isRead), ...steps.filter((step) => !isRead(step))];
+        const isRead = ({ operation }: IndexedOperation) => kindOf(operation) === "read";
+        remaining = [...remaining.filter(isRead), ...remaining.filter((each) => !isRead(each))];
       }
 
-      const run = takeRun(steps);
+      const run = takeRun(remaining);
       const operations = run.map(({ operation }) => operation) as [Operation, ...Operation[]];
-      const isFollowed = steps.some(({ operation }) => kindOf(operation) !== "read");
+      const isFollowed = remaining.some(({ operation }) => kindOf(operation) !== "read");
       const [first] = operations;
       const bytes = operations.reduce((sum, each) => sum + valueBytesOf(each), 0);
       const trace = new Trace(commandOf(first), first.key);
@@ -279,7 +239,7 @@ class Batch {
 
       const failure = results.find(invitesRetry)?.error;
       if (failure !== undefined) {
-        this.#skip(steps, failure);
+        this.#skip(remaining, failure);
         return;
       }
     }
@@ -298,7 +258,7 @@ class Batch {
     return this.#decisiveRun;
   }
 
-  #skip(steps: Step[], failure: DndError): void {
+  #skip(remaining: IndexedOperation[], failure: DndError): void {
     const { request } = this.#options;
     const isCancelled = request.signal?.aborted === true || request.isAbandoned;
     if (failure.status >= 500 && !isCancelled) {
@@ -309,14 +269,14 @@ class Batch {
     // `superseded` would tell the client that these writes have lost to a newer one.
     const code = failure.code === "superseded" ? "outdated" : failure.code;
     const error = new DndError(code, message, { outcome: "not-applied" });
-    for (const { operation, index } of steps) {
+    for (const { operation, index } of remaining) {
       this.#results[index] = toFailedResult(operation, error);
     }
   }
 
   #limitLoading(ready: ReadyRun): Promise<OperationResult[]> {
     const weight = this.#core.settings.maxValueBytes;
-    const execute = async () => this.#toResults(ready, await this.#submit(ready));
+    const execute = async () => this.#response.add(ready, await this.#submit(ready));
 
     switch (ready.kind) {
       case "write":
@@ -370,71 +330,12 @@ class Batch {
       throw new DndError("timeout", message, { outcome: "not-applied" });
     }
 
-    const remainingBytes = MAX_RESPONSE_BYTES - this.#responseBytes;
     const runs = set.map(({ run }) =>
-      kind === "update" ? limitDocuments(run, remainingBytes) : run,
+      kind === "update" ? this.#response.limitDocuments(run) : run,
     );
     const { maxValueBytes } = this.#core.settings;
     const options = { r, w, maxValueBytes, request, isFollowed };
     return this.#core.replicator.coordinator.executeAll(runs, options);
-  }
-
-  #toResults({ run, kind, trace }: ReadyRun, answer: RunResult<unknown>): OperationResult[] {
-    const { results: outcomes, isDegraded, isContended = false } = answer;
-    const results = outcomes.map((outcome, position) => {
-      const operation = run[position] as Operation;
-      if (outcome.status === "rejected") {
-        return toFailedResult(operation, withTimeoutAdvice(toDndError(outcome.reason)));
-      }
-      if (kind !== "read") {
-        // A patch has been applied by now, so a full response drops its document instead.
-        const keepDocument = (document: Uint8Array) => this.#keep(document) === undefined;
-        return toWriteResult(operation, outcome.value as WriteAck, keepDocument);
-      }
-      const entry = outcome.value as Entry | undefined;
-      trace.recordValue((entry?.value?.length ?? 0) * run.length);
-      return this.#toReadResult(operation, entry);
-    });
-    return isDegraded || isContended
-      ? results.map((each) => ({ ...each, isDegraded, isContended }))
-      : results;
-  }
-
-  #toReadResult(get: Operation, entry: Entry | undefined): OperationResult {
-    const maxResultBytes = this.#options.limits?.maxResultBytes ?? Infinity;
-    if (entry?.value !== undefined && entry.value.length > maxResultBytes) {
-      // The value counts although it is dropped, which limits what a batch reads in vain.
-      this.#responseBytes += entry.value.length;
-      if (this.#responseBytes > MAX_RESPONSE_BYTES) {
-        this.#stopReading(responseFullError());
-      }
-      const message = `The value has more than ${maxResultBytes} bytes: read it separately`;
-      return toFailedResult(get, new DndError("body-too-large", message));
-    }
-
-    const error = entry?.value === undefined ? keyNotFoundError(get.key) : this.#keep(entry.value);
-    return error === undefined ? { status: 200, entry } : toFailedResult(get, error);
-  }
-
-  /** Accounts for a value in the response, or returns the reason why it does not fit. */
-  #keep({ length }: Uint8Array): DndError | undefined {
-    this.#responseBytes += length;
-    if (this.#responseBytes > MAX_RESPONSE_BYTES) {
-      return this.#stopReading(responseFullError());
-    }
-    const { limits } = this.#options;
-    if (limits?.tryReserve(length) === false) {
-      limits.onFailure?.(REJECTIONS.memory);
-      return this.#stopReading(REJECTIONS.memory);
-    }
-    return undefined;
-  }
-
-  #stopReading(reason: DndError): DndError {
-    if (!this.#readDeadline.signal.aborted) {
-      this.#readDeadline.abort(reason);
-    }
-    return reason;
   }
 }
 
@@ -443,48 +344,16 @@ function invitesRetry({ status, error }: OperationResult): boolean {
 }
 
 /** Removes the next run. */
-function takeRun(steps: Step[]): Step[] {
-  const kind = kindOf((steps[0] as Step).operation);
+function takeRun(remaining: IndexedOperation[]): IndexedOperation[] {
+  const kind = kindOf((remaining[0] as IndexedOperation).operation);
   let bytes = 0;
-  const end = steps.findIndex(({ operation }, position) => {
+  const end = remaining.findIndex(({ operation }, position) => {
     bytes += kind === "update" ? valueBytesOf(operation) : 0;
-    const previous = steps[position - 1]?.operation;
+    const previous = remaining[position - 1]?.operation;
     return (
       previous !== undefined &&
       (!continuesRun(previous, operation) || bytes > MAX_UPDATE_BYTES_PER_RUN)
     );
   });
-  return steps.splice(0, end === -1 ? steps.length : end);
-}
-
-/** Each patch yields a whole document. Those after the response has filled up are left empty. */
-function limitDocuments(run: Run, remainingBytes: number): Run {
-  return run.map((operation) => {
-    let document: Uint8Array | undefined;
-    const selectDocument = (encode: () => Uint8Array) => {
-      // A retried round replaces the document of its earlier attempt.
-      if (remainingBytes >= 0 || document !== undefined) {
-        remainingBytes += document?.length ?? 0;
-        document = encode();
-        remainingBytes -= document.length;
-      }
-      return document;
-    };
-    return operation.op === "patch" ? { ...operation, selectDocument } : operation;
-  }) as [Operation, ...Operation[]];
-}
-
-function responseFullError(): DndError {
-  const message = `The batch response would exceed ${MAX_RESPONSE_BYTES} bytes: read this key separately`;
-  return new DndError("body-too-large", message);
-}
-
-export function toFailedResult({ op }: Pick<Operation, "op">, error: DndError): OperationResult {
-  const { code, message, status, retryAfterMs, cause } = error;
-
-  if (kindOf({ op }) === "read") {
-    // `outcome` says whether a write was applied, so the error of a read is rebuilt without it.
-    return { status, error: new DndError(code, message, { status, retryAfterMs, cause }) };
-  }
-  return { status, error };
+  return remaining.splice(0, end === -1 ? remaining.length : end);
 }

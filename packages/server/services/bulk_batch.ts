@@ -11,7 +11,8 @@ import {
 import type { Core } from "../core/core.ts";
 import { namespaceOf } from "../core/redaction.ts";
 import { startBulkDelete } from "./audit.ts";
-import { type ClientLimits, type OperationResult, runBatch } from "./batch.ts";
+import { type ClientLimits, runBatch } from "./batch.ts";
+import type { OperationResult } from "./batch_response.ts";
 
 /** The caller of long work, and when it asked, by `performance.now()`. See overdue_writes.ts. */
 export type Origin = Pick<ClientRequestOptions, "client" | "receivedAt">;

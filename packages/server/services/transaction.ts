@@ -19,12 +19,8 @@ import {
 } from "@dnd/replication";
 import type { Trace } from "../core/activity/trace.ts";
 import type { Core } from "../core/core.ts";
-import {
-  checkOperationCount,
-  type OperationResult,
-  toFailedResult,
-  toWriteResult,
-} from "./batch.ts";
+import { checkOperationCount } from "./batch.ts";
+import { type OperationResult, toFailedResult, toWriteResult } from "./batch_response.ts";
 import { keyNotFoundError } from "./errors.ts";
 import { runOnCoordinator } from "./execute.ts";
 

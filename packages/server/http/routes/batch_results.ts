@@ -3,7 +3,7 @@ import { type DndErrorCode, type WireResult, writeEtag } from "@dnd/api";
 import { nextIteration } from "@dnd/async";
 import { LARGE_REQUEST_BYTES } from "@dnd/replication";
 import { z } from "zod";
-import type { OperationResult } from "../../services/batch.ts";
+import type { OperationResult } from "../../services/batch_response.ts";
 import { stringifyWithValue } from "../../services/embedded_json.ts";
 import { toItem, toWireItem, toWireValue } from "../../services/item.ts";
 import { toProblem } from "../problem.ts";
