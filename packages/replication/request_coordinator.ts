@@ -24,9 +24,8 @@ import {
   type TransactionOptions,
   type TransactionResult,
 } from "./atomic/transaction/transact.ts";
-import { update, type UpdateOptions, type UpdateTicket } from "./atomic/update.ts";
+import type { UpdateOptions, UpdateTicket } from "./atomic/update.ts";
 import type { NodeContext } from "./context.ts";
-import type { WriteRun } from "./coordinator/new_entries.ts";
 import {
   checkOperation,
   checkRun,
@@ -35,20 +34,19 @@ import {
   type Run,
   type RunResult,
   soleResult,
-  type WriteOperation,
 } from "./coordinator/operation.ts";
 import { replicasAt } from "./coordinator/policy/choose.ts";
 import type { Consistency } from "./coordinator/policy/levels.ts";
 import { count, type CountRequest } from "./coordinator/ranges/count.ts";
 import { list } from "./coordinator/ranges/list.ts";
 import { scan, type ScanResult } from "./coordinator/ranges/scan.ts";
-import { liveEntryOf, liveHeaderOf, read } from "./coordinator/read.ts";
+import { liveHeaderOf, read } from "./coordinator/read.ts";
 import type { Found } from "./coordinator/replicas.ts";
-import { write } from "./coordinator/write.ts";
 import { paceWrites } from "./gate/bulk_writes.ts";
 import { ClientRequest } from "./gate/client_request.ts";
 import type { Gate, KeyAccess } from "./gate/gate.ts";
 import { divideIntoSets, MAX_SET_KEYS, setOf } from "./gate/key_sets.ts";
+import { pathOf } from "./gate/paths.ts";
 import type { KeyCount } from "./replica/count_page.ts";
 import { estimateCount } from "./replica/index_walk.ts";
 import type { ListRequest, ListResult } from "./replica/list_page.ts";
@@ -118,10 +116,10 @@ export class RequestCoordinator {
     const { request = new ClientRequest() } = options;
     const context = this.#begin(request);
     const set = setOf(run as Run<T>, levels);
-    const { results } = await this.#run(request, set, run.length, (consistency) => {
-      const [ended] = this.#startRuns(context, request, set.kind, set.runs, consistency, options);
-      return ended as Promise<RunResult<ResultOf<T>>>;
-    });
+    const path = pathOf(context, this.#gate, request, set.kind, options);
+    const work = (consistency: Consistency) =>
+      path(set.runs, consistency)[0] as Promise<RunResult<ResultOf<T>>>;
+    const { results } = await this.#run(request, set, run.length, work);
     return results;
   }
 
@@ -143,9 +141,8 @@ export class RequestCoordinator {
     const results = new Map<Run, Promise<RunResult<unknown>>>();
     for (const set of divideIntoSets(runs, levels, context.placement.routingTable)) {
       const { kind } = set;
-      const ended = this.#gate.runEach(request, set, (some, consistency) =>
-        this.#startRuns(context, request, kind, some, consistency, options),
-      );
+      const path = pathOf(context, this.#gate, request, kind, options);
+      const ended = this.#gate.runEach(request, set, path);
       set.runs.forEach((run, at) => {
         this.stats.countOperations(request, kind, run[0].key, run.length);
         results.set(
@@ -361,24 +358,6 @@ export class RequestCoordinator {
     return this.stats.report(request, access.kind, this.#gate.run(request, access, work));
   }
 
-  /** Sends runs that have passed the gate down the read, the write or the update path. */
-  #startRuns(
-    context: NodeContext,
-    request: ClientRequest,
-    kind: KeyAccess["kind"],
-    runs: readonly Run[],
-    consistency: Consistency,
-    options: UpdateOptions,
-  ): Promise<RunResult<unknown>>[] {
-    if (kind === "read") {
-      return readRuns(context, runs, consistency);
-    }
-    const ticket = this.#gate.issueTicket(request, consistency.signal);
-    return kind === "write"
-      ? write(replicasAt(context, consistency), runs as WriteRun[], ticket)
-      : runs.map((run) => update(context, run as Run<WriteOperation>, ticket, options));
-  }
-
   async #runTransaction<T>(
     request: ClientRequest,
     kind: "read" | "update",
@@ -405,19 +384,4 @@ export class RequestCoordinator {
     );
     return this.stats.report(request, "read", answer);
   }
-}
-
-/** The gets of a run share one read. */
-function readRuns(
-  context: NodeContext,
-  runs: readonly Run[],
-  consistency: Consistency,
-): Promise<RunResult<unknown>>[] {
-  const keys = runs.map(([{ key }]) => key);
-  return read(replicasAt(context, consistency), keys, "value").map((pending, at) =>
-    pending.then((found) => {
-      const result = { status: "fulfilled", value: liveEntryOf(found, context.map.clock) } as const;
-      return { results: (runs[at] as Run).map(() => result), isDegraded: found.isDegraded };
-    }),
-  );
 }

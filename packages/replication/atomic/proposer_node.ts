@@ -1,7 +1,8 @@
 import type { NodeContext } from "../context.ts";
+import { Strict } from "../coordinator/policy/strict.ts";
 import { expiryHorizon } from "../replica/register_expiry.ts";
 import { purgeHorizonOf } from "../replica/replica.ts";
-import type { ProposerNode } from "./proposer.ts";
+import { Proposer, type ProposerNode } from "./proposer.ts";
 
 /** Narrows a node to what its proposers may know of it. */
 export function proposerNodeOf({
@@ -23,4 +24,15 @@ export function proposerNodeOf({
       purgeHorizon: purgeHorizonOf({ map, placement }),
     }),
   };
+}
+
+/** Runs a round without commands, which finishes a key's proposal or replaces its intent. */
+export function finishProposal(
+  context: NodeContext,
+  key: string,
+  signal: AbortSignal,
+): Promise<unknown> {
+  // Wait for this node's vote. A quorum without it might miss the proposal, and not finish it.
+  const replicas = new Strict(context, { level: "quorum", signal, awaitsOwnVote: true });
+  return new Proposer(proposerNodeOf(context), replicas, key, [], { signal }).decide();
 }

@@ -8,12 +8,10 @@ import { Semaphore, Throttle, withTimeout } from "@dnd/async";
 import { type Entry, isRecordKey, ownerOf } from "@dnd/protocol";
 import { versionTime } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
-import { Strict } from "../coordinator/policy/strict.ts";
 import { RPC_TIMEOUT_MS } from "../link/link.ts";
 import { BALLOT_LIFETIME_MS } from "../paxos/registers.ts";
 import { expiryHorizon, hasExpired, isObsolete } from "../replica/register_expiry.ts";
-import { Proposer } from "./proposer.ts";
-import { proposerNodeOf } from "./proposer_node.ts";
+import { finishProposal } from "./proposer_node.ts";
 
 /**
  * The transfer rate that a round's timeout assumes. It is low, because the value crosses each link
@@ -113,15 +111,11 @@ export class RegisterSweeper {
   }
 
   async #finish({ key, value }: Entry, signal: AbortSignal): Promise<void> {
-    // Wait for this node's vote. A quorum without it might miss the proposal, and not finish it.
-    const finish = (signal: AbortSignal): Promise<unknown> => {
-      if (isRecordKey(ownerOf(key))) {
-        return this.#context.settler.settle(ownerOf(key), signal);
-      }
-      const replicas = new Strict(this.#context, { level: "quorum", signal, awaitsOwnVote: true });
-      const node = proposerNodeOf(this.#context);
-      return new Proposer(node, replicas, ownerOf(key), [], { signal }).decide();
-    };
+    const owner = ownerOf(key);
+    const finish = (signal: AbortSignal): Promise<unknown> =>
+      isRecordKey(owner)
+        ? this.#context.settler.settle(owner, signal)
+        : finishProposal(this.#context, owner, signal);
     const transferMs = (value?.length ?? 0) / MIN_BYTES_PER_MS;
     const timeoutMs = Math.min(RPC_TIMEOUT_MS + transferMs, BALLOT_LIFETIME_MS);
     // Ignoring a failure is safe: the proposal stays, and the next sweep tries again.

@@ -5,7 +5,7 @@
 // on keys then go on to concurrency_limits.ts, which knows their size. Requests for a range of keys
 // are limited here, by their queue, which bounds the memory of their pages.
 import type { BatchOptions, ConsistencyLevel, OperationKind } from "@dnd/api";
-import { performance, Semaphore, setImmediate, withTimeout } from "@dnd/async";
+import { nextIteration, performance, Semaphore, setImmediate, withTimeout } from "@dnd/async";
 import { type ClientRequest, REJECTIONS } from "./client_request.ts";
 import type { ConcurrencyLimits, OperationClass } from "./concurrency_limits.ts";
 
@@ -168,10 +168,6 @@ export class Admission {
       setImmediate(() => (this.#sliceStartedAt = undefined));
     }
   }
-}
-
-function nextIteration(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve));
 }
 
 function acquireBy(queue: Semaphore, time: number): Promise<void> {

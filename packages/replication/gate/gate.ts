@@ -19,7 +19,7 @@
 // large values waits for a second share, and a write is refused if it is overdue
 // (overdue_writes.ts). Long work is paced before it gets here (bulk_writes.ts).
 import { type ConsistencyLevel, DEADLINE_GRACE_MS, DEFAULT_TIMEOUT_MS, DndError } from "@dnd/api";
-import { MAX_QUEUED_ITEMS, performance, setImmediate, SharedDeadlines, sleep } from "@dnd/async";
+import { MAX_QUEUED_ITEMS, nextIteration, performance, SharedDeadlines, sleep } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import { UpdateQueue } from "../atomic/update_queue.ts";
 import type { NodeContext } from "../context.ts";
@@ -49,7 +49,7 @@ export interface KeySet extends KeyAccess {
 }
 
 /** Starts the runs of a set. It is called again for one that a starting node could not serve. */
-type SetWork<T> = (runs: readonly Run[], consistency: Consistency) => Promise<T>[];
+export type SetWork<T> = (runs: readonly Run[], consistency: Consistency) => Promise<T>[];
 
 export interface GateOptions {
   /** The level of a read, a list or a write that names none. Default: `prefer-quorum`. */
@@ -165,7 +165,7 @@ export class Gate {
         // Yield now and then. Cached reads need no I/O, so a loop of them would starve the others.
         if (isRead && ++this.#readsSinceYield >= READS_PER_YIELD) {
           this.#readsSinceYield = 0;
-          await new Promise((resolve) => setImmediate(resolve));
+          await nextIteration();
         }
         return await work(signal);
       } finally {

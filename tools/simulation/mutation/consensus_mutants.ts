@@ -365,7 +365,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a sweep does not finish an abandoned proposal": {
     file: "replication/atomic/register_sweeper.ts",
-    original: "new Proposer(node, replicas, ownerOf(key), [], { signal }).decide()",
+    original: "finishProposal(this.#context, owner, signal)",
     replacement: "Promise.resolve()",
     caughtBy: "idle-registers",
   },

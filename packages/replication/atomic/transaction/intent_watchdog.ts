@@ -11,10 +11,8 @@ import {
 } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../../context.ts";
-import { Strict } from "../../coordinator/policy/strict.ts";
 import type { HeldIntent } from "../../replica/intent_table.ts";
-import { Proposer } from "../proposer.ts";
-import { proposerNodeOf } from "../proposer_node.ts";
+import { finishProposal } from "../proposer_node.ts";
 
 const CHECK_INTERVAL_MS = 200;
 const LOAD_RETRY_DELAY_MS = 5_000;
@@ -113,11 +111,16 @@ export class IntentWatchdog {
   #findWatched(now: number): [key: string, held: HeldIntent][] {
     const { held } = this.#context.intents;
     const records = new Set<string>();
-    const watched = [...held].filter(([, { intent }]) => {
-      const isFirst = !records.has(intent.record);
-      records.add(intent.record);
-      const resolvedAt = (this.#endedAt.get(intent.record) ?? Infinity) + held.size * RESOLUTION_MS;
-      return isFirst || held.size <= MAX_WATCHED_INTENTS || now >= resolvedAt;
+    const watched: [key: string, held: HeldIntent][] = [];
+    // Do not copy the table, which has an entry for each key of a large transaction.
+    held.forEach((each, key) => {
+      const { record } = each.intent;
+      const isFirst = !records.has(record);
+      const resolvedAt = (this.#endedAt.get(record) ?? Infinity) + held.size * RESOLUTION_MS;
+      if (isFirst || held.size <= MAX_WATCHED_INTENTS || now >= resolvedAt) {
+        records.add(record);
+        watched.push([key, each]);
+      }
     });
 
     for (const record of this.#endedAt.keys()) {
@@ -150,8 +153,7 @@ export class IntentWatchdog {
     await sleep(Math.random() * STAGGER_MS, signal);
     const runRound = async () => {
       if (intents.held.get(key) === held && isReplica) {
-        const replicas = new Strict(context, { level: "quorum", signal, awaitsOwnVote: true });
-        await new Proposer(proposerNodeOf(context), replicas, key, [], { signal }).decide();
+        await finishProposal(context, key, signal);
       }
     };
     await this.#slots.run(runRound, { signal });

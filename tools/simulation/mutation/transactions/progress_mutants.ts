@@ -34,6 +34,12 @@ export const PROGRESS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "transactions: each intent settles its record again": {
     file: "replication/atomic/transaction/settler.ts",
+    original: "this.#settledReceipts.has(record)",
+    replacement: "false",
+    caughtBy: "transaction-with-many-abandoned-intents",
+  },
+  "transactions: a settler forgets the receipts of a record that it has settled": {
+    file: "replication/atomic/transaction/settler.ts",
     original: "this.#settledReceipts.get(record) ??",
     replacement: "",
     caughtBy: "transaction-with-many-abandoned-intents",

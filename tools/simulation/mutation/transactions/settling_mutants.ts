@@ -88,8 +88,8 @@ export const SETTLING_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "transactions: a sweep does not settle a record": {
     file: "replication/atomic/register_sweeper.ts",
-    original: "return this.#context.settler.settle(ownerOf(key), signal);",
-    replacement: "return Promise.resolve();",
+    original: "this.#context.settler.settle(owner, signal)",
+    replacement: "Promise.resolve()",
     caughtBy: "transaction-decision-without-intents",
   },
   "transactions: a quarantine judges a decision by its ballot": {
