@@ -41,6 +41,14 @@ describe("KeyQueues", () => {
     expect(await Promise.all([dropped, behind])).to.deep.equal(["dropped", "done"]);
   });
 
+  it("fails a batch that defers all its items, instead of running it forever", async () => {
+    const queues = new KeyQueues(async (items: Item[]) => items.map(() => DEFERRED));
+
+    const outcome = await queues.add(itemOf(0, "a")).catch(String);
+
+    expect(outcome).to.include("Invariant violated");
+  });
+
   /** Each shape yields the keys of its items, for a size. */
   const shapes: Record<string, (size: number) => string[][]> = {
     "keys of transactions that wait for each other": (size) => {

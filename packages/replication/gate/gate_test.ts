@@ -1,0 +1,30 @@
+import { mock } from "node:test";
+import { sleep } from "@dnd/async";
+import { partitionOf } from "@dnd/protocol";
+import { expect } from "chai";
+import { LiveCluster, type LiveNode } from "../_test_utils.ts";
+import { ConcurrencyLimits } from "./concurrency_limits.ts";
+
+describe("Gate", () => {
+  afterEach(() => mock.reset());
+
+  it("takes a transaction as blocked if any of its keys is, and not only the first", async () => {
+    await using cluster = new LiveCluster();
+    const [node, ...peers] = (await cluster.addBalanced(5)) as [LiveNode, ...LiveNode[]];
+    await sleep(3_000);
+    const { coordinator, membership } = node.replicator;
+    const downIds = peers.slice(0, 2).map(({ id }) => id);
+    const lacksMajority = (key: string) =>
+      downIds.every((id) => membership.preferenceList(partitionOf(key)).includes(id));
+    const keys = Array.from({ length: 100 }, (_, index) => `key/${index}`);
+    const healthy = keys.filter((key) => !lacksMajority(key)).slice(0, 2);
+    const runs = mock.method(ConcurrencyLimits.prototype, "run").mock;
+
+    await coordinator.readKeys(healthy);
+    await coordinator.readKeys([...healthy, ...keys.filter(lacksMajority)]);
+    downIds.forEach((id) => cluster.network.update(id, { isAlive: false }));
+
+    const areBlocked = runs.calls.map((call) => call.arguments[2]?.isBlocked("running"));
+    expect(areBlocked).to.deep.equal([false, true]);
+  });
+});
