@@ -1,40 +1,23 @@
 // Serves one socket: parses its requests, runs them through a session, and writes the replies in
 // order.
 //
-// Pipelined commands run concurrently within a window. The size of a reply is unknown until its
-// command has run, so the window is limited both by the number of commands and by the bytes that
-// they are expected to hold, judging by recent replies. While the window is full, the socket is not
-// read, and TCP slows the client down.
-//
-// That alone would deadlock with the many clients that write a whole pipeline before they read any
-// reply. So if a client stops reading, its input is buffered, for as long as there is memory.
+// While the window of running commands (window.ts) is full, the socket is not read, and TCP slows
+// the client down. That alone would deadlock with the many clients that write a whole pipeline
+// before they read any reply. So if a client stops reading, its input is buffered, for as long as
+// there is memory.
 //
 // Clients resend the commands that a closed connection has left unanswered. Whenever possible, a
 // connection therefore ends by answering every command that it has started, and starting no other.
-//
-// A long read must stop when its client has gone. But a client that has exited and one that has
-// finished sending, as netcat does, both send a FIN. Only data tells them apart, which the former
-// answers with a reset. So after a FIN, the first byte of a slow reply is sent ahead as a *probe*.
-// The reset that it provokes stops only reads: the writes of the whole pipeline still run.
 import type { Duplex } from "node:stream";
 import { clearTimeout, performance, setImmediate, setTimeout } from "@dnd/async";
 import { PipelineDetector } from "./cluster/pipeline_detector.ts";
-import type { Reserve } from "./host.ts";
+import type { ReplyType } from "./commands/command.ts";
 import { type Parsed, RequestParser } from "./parser.ts";
 import type { Session } from "./session/session.ts";
+import { CommandWindow, type MemoryLease, WINDOW_BYTES } from "./window.ts";
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
-
-/** No command starts while the unsent and the expected replies exceed this. */
-const WINDOW_BYTES = 2 * MIB;
-
-/**
- * Limits the number of commands in the window, so that their replies fit in this many bytes even if
- * each returns a value of the maximum size.
- */
-const WORST_CASE_WINDOW_BYTES = 64 * MIB;
-const MAX_WINDOW_COMMANDS = 256;
 
 /**
  * The lowest limit on the size of an argument. Keys and patterns are arguments too, and a small
@@ -43,14 +26,8 @@ const MAX_WINDOW_COMMANDS = 256;
 const MIN_ARGUMENT_LIMIT_BYTES = 64 * KIB;
 const MAX_REQUEST_BYTES = 32 * MIB;
 
-/** The approximate memory use of a running command, apart from its arguments and its reply. */
-const COMMAND_OVERHEAD_BYTES = KIB;
-
 /** After a chunk of this size, the other connections get their turn. */
 const TURN_BYTES = 16 * KIB;
-
-/** Smaller parts of replies are copied into one write. */
-const MAX_COALESCED_BYTES = 16 * KIB;
 
 /** An idle connection may keep this much, such as a transaction that a person is typing. */
 const MAX_IDLE_BYTES = 4 * KIB;
@@ -82,17 +59,6 @@ const OUT_OF_MEMORY = "OOM the server has no memory to spare for this request";
 const SERVER_STOPPING =
   "ERR outcome unknown, the command may have been applied: the server is stopping";
 
-/** A share of the server's memory. */
-export interface MemoryLease {
-  readonly bytes: number;
-  /** Changes the size if there is room. Shrinking always succeeds. */
-  tryResize(bytes: number): boolean;
-  /** Changes the size, for memory that is in use already. */
-  forceResize(bytes: number): void;
-  /** Returns the bytes. The lease is not charged afterwards. */
-  release(): void;
-}
-
 export interface ConnectionOptions {
   session: Session;
   /** The largest value, in bytes. A request with a larger one gets an error. */
@@ -103,15 +69,6 @@ export interface ConnectionOptions {
   onDrop: (reason: "http" | "memory") => void;
   /** Called repeatedly while the connection is behind its client, with how long it has been. */
   onBacklog?: (durationMs: number) => void;
-}
-
-/** A command whose reply has not been written yet. */
-interface Pending {
-  heldBytes: number;
-  reply: Uint8Array[] | undefined;
-  /** For a long read: the first byte of its reply, unless it fails. */
-  replyType?: string;
-  hasSentReplyType?: boolean;
 }
 
 /** Serves a socket until it closes. The socket must allow half-open connections. */
@@ -125,13 +82,9 @@ export class Connection {
   readonly #pipelines = new PipelineDetector();
   readonly #onDrop: ConnectionOptions["onDrop"];
   readonly #onBacklog: ConnectionOptions["onBacklog"];
-  readonly #maxPending: number;
-  readonly #pending: Pending[] = [];
-  /** Covers the pending commands. */
-  readonly #work: MemoryLease;
+  readonly #window: CommandWindow;
   /** Covers what waits for the client: input, an open transaction, and unread replies. */
   readonly #buffers: MemoryLease;
-  #expectedReplyBytes: number;
 
   /** Once `stopped`, no command starts, and input is discarded. */
   #input: "open" | "ended" | "stopped" = "open";
@@ -141,7 +94,6 @@ export class Connection {
   #behindSince: number | undefined;
   /** When the input that is being parsed reached the server. */
   #receivedAt = 0;
-  #hasProbed = false;
   #isScheduled = false;
   #startedCount = 0;
 
@@ -155,9 +107,7 @@ export class Connection {
       maxArgumentBytes: Math.max(maxValueBytes, MIN_ARGUMENT_LIMIT_BYTES),
       maxRequestBytes: MAX_REQUEST_BYTES,
     });
-    this.#maxPending = Math.min(WORST_CASE_WINDOW_BYTES / maxValueBytes, MAX_WINDOW_COMMANDS);
-    this.#expectedReplyBytes = maxValueBytes;
-    this.#work = budget.lease();
+    this.#window = new CommandWindow(socket, budget.lease(), maxValueBytes);
     this.#buffers = budget.lease();
 
     socket.on("data", (chunk: Buffer) => this.#receive(chunk));
@@ -171,7 +121,7 @@ export class Connection {
     // A reset by the client is routine, and the socket closes after any error.
     socket.on("error", () => undefined);
     socket.on("close", () => {
-      if (this.#hasProbed) {
+      if (this.#window.hasProbed) {
         session.stopReads();
         this.#schedule();
       } else {
@@ -182,7 +132,7 @@ export class Connection {
 
   /** Whether a command has started, and has not been answered yet. */
   get isWorking(): boolean {
-    return this.#pending.length > 0;
+    return this.#window.first !== undefined;
   }
 
   /** Call this when the socket has been idle for long. Closes it if it holds memory. */
@@ -200,9 +150,7 @@ export class Connection {
 
   /** Like {@linkcode close}, but answers the commands in progress now, with an unknown outcome. */
   interrupt(): void {
-    for (const pending of this.#pending) {
-      pending.reply ??= encodeError(SERVER_STOPPING);
-    }
+    this.#window.answerAll(encodeError(SERVER_STOPPING));
     this.#stop();
   }
 
@@ -263,7 +211,7 @@ export class Connection {
   readonly #runScheduled = (): void => {
     this.#isScheduled = false;
     const isClientReading = this.#socket.writableLength === 0;
-    this.#writeReplies();
+    this.#window.writeReplies(this.#onWritten);
     const needsInput = this.#advance();
 
     // Input that waits in the kernel cannot be seen. But the socket has just been polled, and
@@ -289,9 +237,9 @@ export class Connection {
 
     this.#regulateReading(needsInput || this.#input === "stopped" || this.#shouldLookForFin());
     this.#chargeBuffers(needsInput);
-    if (this.#input === "stopped" && this.#pending.length === 0) {
+    if (this.#input === "stopped" && !this.isWorking) {
       this.#end();
-    } else if (this.#pending[0]?.replyType !== undefined && this.#socket.writable) {
+    } else if (this.#window.first?.replyType !== undefined && this.#socket.writable) {
       this.#probeTimer ??= setTimeout(() => this.#probe(), PROBE_INTERVAL_MS).unref();
     }
     return needsInput;
@@ -300,35 +248,21 @@ export class Connection {
   /** Unread input would hide a FIN during a long read, so up to a window of it is buffered. */
   #shouldLookForFin(): boolean {
     return (
-      this.#pending[0]?.replyType !== undefined &&
+      this.#window.first?.replyType !== undefined &&
       this.#parser.heldBytes < WINDOW_BYTES &&
       this.#buffers.tryResize(this.#bufferedBytes() + WINDOW_BYTES)
     );
   }
 
   #probe(): void {
-    const socket = this.#socket;
-    const [first] = this.#pending;
     this.#probeTimer = undefined;
     this.#schedule();
-    if (first?.replyType === undefined || first.reply !== undefined || !socket.writable) {
-      return;
-    }
-
-    if (socket.readableEnded && first.hasSentReplyType !== true) {
-      first.hasSentReplyType = true;
-      this.#hasProbed = true;
-      socket.write(first.replyType);
-    }
-    // A socket that has ended or is paused notices a reset only when it writes.
-    if (socket.writableLength === 0) {
-      socket.write("");
-    }
+    this.#window.probe();
   }
 
   /** Fills the window. Returns whether it has run out of input. */
   #startCommands(): boolean {
-    const mayStart = this.#socket.writable || this.#hasProbed;
+    const mayStart = this.#socket.writable || this.#window.hasProbed;
     while (this.#input !== "stopped" && mayStart && this.#hasRoom()) {
       const parsed = this.#parser.next(this.#session.isAuthenticated);
       if (parsed === undefined) {
@@ -341,26 +275,8 @@ export class Connection {
   }
 
   #hasRoom(): boolean {
-    const { length } = this.#pending;
-    if ((!this.#session.isAuthenticated || this.#session.isBlocked) && length > 0) {
-      return false;
-    }
-
-    const heldBytes = this.#socket.writableLength + this.#work.bytes;
-    if (
-      length >= this.#maxPending ||
-      heldBytes + length * this.#expectedReplyBytes > WINDOW_BYTES
-    ) {
-      return false;
-    }
-
-    // Test whether the budget has room for another command, by growing the lease and shrinking it
-    // again. A connection may always run one command, so that it makes progress without room.
-    const { bytes } = this.#work;
-    return (
-      length === 0 ||
-      (this.#work.tryResize(bytes + COMMAND_OVERHEAD_BYTES) && this.#work.tryResize(bytes))
-    );
+    const mustWait = this.isWorking && (!this.#session.isAuthenticated || this.#session.isBlocked);
+    return !mustWait && this.#window.hasRoom();
   }
 
   #start(parsed: Parsed): void {
@@ -375,13 +291,13 @@ export class Connection {
         break;
       case "refused":
         this.#session.recordRefusal({ limit: parsed.limit, message: parsed.error });
-        this.#reply(encodeError(parsed.error));
+        this.#reply([encodeError(parsed.error)]);
         break;
       case "malformed":
         if (parsed.limit !== undefined && this.#session.isAuthenticated) {
           this.#session.recordRefusal({ limit: parsed.limit, message: parsed.error });
         }
-        this.#reply(encodeError(parsed.error));
+        this.#reply([encodeError(parsed.error)]);
         this.#stop();
         break;
       case "http":
@@ -394,24 +310,18 @@ export class Connection {
   }
 
   #execute(request: Buffer[], requestBytes: number): void {
-    const pending: Pending = { heldBytes: 0, reply: undefined };
-    const reserve: Reserve = (bytes) => {
-      const isGranted = this.#work.tryResize(this.#work.bytes + bytes);
-      pending.heldBytes += isGranted ? bytes : 0;
-      return isGranted;
-    };
-
     const isLone = this.#pipelines.record(requestBytes, {
       hasMoreInput: this.#parser.heldBytes > 0,
       isWorking: this.isWorking,
     });
     const queuedBefore = this.#session.queuedBytes;
-    this.#pending.push(pending);
-    const onLongRead = (replyType: string) => void (pending.replyType = replyType);
+    const pending = this.#window.add();
+    const reserve = (bytes: number) => this.#window.reserve(pending, bytes);
+    const onLongRead = (replyType: ReplyType) => void (pending.replyType = replyType);
     const options = { isLone, receivedAt: this.#receivedAt, onLongRead };
     void this.#session.execute(request, reserve, options).then((reply) => {
       pending.reply ??= reply;
-      if (pending === this.#pending[0]) {
+      if (pending === this.#window.first) {
         this.#schedule();
       }
     });
@@ -419,11 +329,9 @@ export class Connection {
     // EXEC empties the session's queue, but the queued commands stay in memory while they run.
     // Their bytes move from the lease for buffers to the lease for work.
     const dequeuedBytes = Math.max(0, queuedBefore - this.#session.queuedBytes);
-    const bytes = COMMAND_OVERHEAD_BYTES + requestBytes + dequeuedBytes;
     if (this.#session.isAuthenticated) {
-      pending.heldBytes += bytes;
       this.#buffers.forceResize(this.#bufferedBytes());
-      this.#work.forceResize(this.#work.bytes + bytes);
+      this.#window.charge(pending, requestBytes + dequeuedBytes);
     }
 
     if (this.#session.isClosing) {
@@ -432,45 +340,8 @@ export class Connection {
   }
 
   #reply(reply: Uint8Array[]): void {
-    this.#pending.push({ heldBytes: 0, reply });
+    this.#window.add(reply);
     this.#schedule();
-  }
-
-  /** Writes the replies that no unfinished command precedes. */
-  #writeReplies(): void {
-    const chunks: Uint8Array[] = [];
-    while (this.#pending[0]?.reply !== undefined) {
-      const { reply, heldBytes, replyType, hasSentReplyType } = this.#pending[0];
-      this.#pending.shift();
-      this.#work.tryResize(this.#work.bytes - heldBytes);
-
-      if (hasSentReplyType === true && reply[0] !== undefined) {
-        // An error cannot follow the probe, so the client learns of it from the truncated reply.
-        if (reply[0][0] !== replyType?.charCodeAt(0)) {
-          this.#socket.destroy();
-        }
-        reply[0] = reply[0].subarray(1);
-      }
-
-      let replyBytes = 0;
-      for (const chunk of reply) {
-        chunks.push(chunk);
-        replyBytes += chunk.length;
-      }
-      this.#expectedReplyBytes = Math.max(replyBytes, this.#expectedReplyBytes / 2);
-    }
-
-    if (chunks.length > 0 && this.#socket.writable) {
-      // Copy the replies that have to wait for the client. Each could otherwise keep a slab of the
-      // shared pool in memory, while only its own length is charged.
-      const mustWait = this.#socket.writableLength > 0;
-      this.#socket.cork();
-      for (const chunk of coalesce(chunks)) {
-        const isShared = mustWait && chunk.length < chunk.buffer.byteLength;
-        this.#socket.write(isShared ? new Uint8Array(chunk) : chunk, this.#onWritten);
-      }
-      this.#socket.uncork();
-    }
   }
 
   readonly #onWritten = (): void => {
@@ -522,7 +393,7 @@ export class Connection {
   #stopForMemory(): void {
     if (this.#input !== "stopped") {
       this.#onDrop("memory");
-      this.#reply(encodeError(OUT_OF_MEMORY));
+      this.#reply([encodeError(OUT_OF_MEMORY)]);
       this.#stop();
     }
   }
@@ -535,7 +406,7 @@ export class Connection {
 
   #end(): void {
     const socket = this.#socket;
-    this.#work.release();
+    this.#window.release();
 
     if (socket.destroyed) {
       this.#buffers.release();
@@ -546,24 +417,6 @@ export class Connection {
   }
 }
 
-function encodeError(error: string): Uint8Array[] {
-  return [Buffer.from(`-${error}\r\n`)];
-}
-
-/** Joins each run of small chunks. */
-function coalesce(chunks: Uint8Array[]): Uint8Array[] {
-  if (chunks.length === 1) {
-    return chunks;
-  }
-
-  const result: Uint8Array[] = [];
-  let runStart = 0;
-  for (const [index, chunk] of chunks.entries()) {
-    if (chunk.length > MAX_COALESCED_BYTES) {
-      result.push(Buffer.concat(chunks.slice(runStart, index)), chunk);
-      runStart = index + 1;
-    }
-  }
-  result.push(Buffer.concat(chunks.slice(runStart)));
-  return result;
+function encodeError(error: string): Uint8Array {
+  return Buffer.from(`-${error}\r\n`);
 }

@@ -1,9 +1,10 @@
 import { Duplex } from "node:stream";
 import { setImmediate, setTimeout } from "node:timers/promises";
 import { expect } from "chai";
-import { Connection, type MemoryLease } from "./connection.ts";
+import { Connection } from "./connection.ts";
 import type { Keyspace } from "./host.ts";
 import { Session } from "./session/session.ts";
+import type { MemoryLease } from "./window.ts";
 
 const MAX_VALUE_BYTES = 1024;
 

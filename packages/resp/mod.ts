@@ -107,5 +107,6 @@ export type {
 export { buildSlotMap, type ClusterNode, hasLostMaster, type SlotMap } from "./cluster/slot_map.ts";
 export type { CommandSpec } from "./commands/command.ts";
 export { SUPPORTED_COMMANDS } from "./commands/table.ts";
-export { Connection, type ConnectionOptions, type MemoryLease } from "./connection.ts";
+export { Connection, type ConnectionOptions } from "./connection.ts";
 export { Session } from "./session/session.ts";
+export type { MemoryLease } from "./window.ts";
