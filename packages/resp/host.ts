@@ -153,7 +153,7 @@ export interface Keyspace {
    * Stores a value without reading the key. It expires after `ttlMs`, or at its `expiresAt`, which
    * may have passed. At most one of the two is set.
    */
-  put(key: string, value: StoredValue, ttlMs?: number, requester?: Requester): Promise<void>;
+  put(key: string, value: StoredValue, ttlMs?: number, requester?: Requester): Promise<unknown>;
   /** Deletes a key, and resolves to whether it existed. That need not be atomic with the delete. */
   delete(key: string, requester?: Requester): Promise<boolean>;
   /** Applies a change atomically and at most once, and resolves to its result. */

@@ -82,7 +82,7 @@ export function sizeOf(reply: Reply): number {
   if (typeof reply === "string" || reply instanceof Uint8Array) {
     return reply.length;
   }
-  if (reply === null || typeof reply !== "object") {
+  if (reply === null || reply === OK || typeof reply !== "object") {
     return 0;
   }
   if (reply instanceof ReplyError) {
@@ -148,7 +148,9 @@ export function encodeReply(reply: Reply, protocol: ProtocolVersion): Uint8Array
 
 /** Returns bytes as a string with one character per byte. */
 export function toText(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
+  return Buffer.isBuffer(bytes)
+    ? bytes.toString("latin1")
+    : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
 }
 
 /** A script or a transaction has exceeded its time, its memory or its size. */

@@ -83,7 +83,8 @@ export function decideRouting(
     return { action: "serve" };
   }
 
-  const hasHigherScore = master.scoreFor(partition) > map.self.scoreFor(partition);
+  const hasHigherScore =
+    master !== map.self && master.scoreFor(partition) > map.self.scoreFor(partition);
   const mayUseListedKey = now - (command.listedKeysAt ?? -Infinity) < LISTING_GRACE_MS;
   if (hasHigherScore && !mayUseListedKey && isListedFor(master)) {
     return { action: "redirect", target: master };
@@ -134,8 +135,8 @@ export class Router {
       return usesData ? clusterDownError(state) : undefined;
     }
 
-    const [slot, ...otherSlots] = new Set(keys.map(slotOf));
-    if (slot === undefined || otherSlots.length > 0 || isInTransaction || wasAsking) {
+    const slot = isInTransaction || wasAsking ? undefined : keys[0] && slotOf(keys[0]);
+    if (slot === undefined || keys.some((key, at) => at > 0 && slotOf(key) !== slot)) {
       return undefined;
     }
 

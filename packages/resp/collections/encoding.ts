@@ -54,9 +54,7 @@ export const SORTED_SET: CollectionType<number> = {
   parse: parseSortedSet,
 };
 
-export const TYPES_BY_MEDIA_TYPE: ReadonlyMap<string | undefined, CollectionType> = new Map(
-  [HASH, SET, SORTED_SET].map((type) => [type.mediaType, type]),
-);
+export const COLLECTION_TYPES: readonly CollectionType[] = [HASH, SET, SORTED_SET];
 
 /** JSON has no numbers for these scores. */
 const INFINITIES = new Map<unknown, number>([

@@ -53,8 +53,13 @@ export function toInteger(
 /** Like {@linkcode toKey}, but returns undefined for a key that is too long. */
 export function toKeyIfValid(key: Buffer, { database, host }: ClientState): string | undefined {
   const { maxKeyBytes } = host.keyspace;
-  const storeKey = databasePrefix(database) + escapeKey(key.subarray(0, maxKeyBytes));
-  return Buffer.byteLength(storeKey) > maxKeyBytes ? undefined : storeKey;
+  if (key.length > maxKeyBytes) {
+    return undefined;
+  }
+  // A unit of UTF-16 takes at most three bytes, so few keys have to be measured.
+  const storeKey = databasePrefix(database) + escapeKey(key);
+  const fits = 3 * storeKey.length <= maxKeyBytes || Buffer.byteLength(storeKey) <= maxKeyBytes;
+  return fits ? storeKey : undefined;
 }
 
 /** Returns the store's key for a key in the client's database. */

@@ -78,7 +78,7 @@ const INTROSPECTION_COMMANDS: Command[] = [
     name: "command",
     summary: "Describes all commands.",
     arity: -1,
-    plan: () => replyWith(topLevelCommands().map(describe)),
+    plan: () => replyWith(Array.from(TOP_LEVEL_COMMANDS.values(), describe)),
   },
   {
     ...INTROSPECTION,
@@ -86,7 +86,7 @@ const INTROSPECTION_COMMANDS: Command[] = [
     summary: "Returns the number of commands.",
     arity: 2,
     isCostly: false,
-    plan: () => replyWith(topLevelCommands().length),
+    plan: () => replyWith(TOP_LEVEL_COMMANDS.size),
   },
   {
     ...INTROSPECTION,
@@ -133,9 +133,17 @@ const CONTAINERS: CommandSpec[] = [
   { name: "script", group: "scripting", summary: "Stored scripts.", arity: -2, access: "read" },
 ];
 
-const WITH_SUBCOMMANDS = ["client", "cluster", "config", "command", "memory", "script", "slowlog"];
+const WITH_SUBCOMMANDS = new Set([
+  "client",
+  "cluster",
+  "config",
+  "command",
+  "memory",
+  "script",
+  "slowlog",
+]);
 
-const HELP_COMMANDS = WITH_SUBCOMMANDS.map((container): Command => ({
+const HELP_COMMANDS = Array.from(WITH_SUBCOMMANDS, (container): Command => ({
   ...INTROSPECTION,
   name: `${container}|help`,
   group: CONTAINERS.find(({ name }) => name === container)?.group ?? "server",
@@ -176,23 +184,23 @@ export const SUPPORTED_COMMANDS: readonly CommandSpec[] = [
 
 const COMMANDS = new Map([...SUPPORTED_COMMANDS, ...CONTAINERS].map((spec) => [spec.name, spec]));
 
-export function lookUp(request: readonly Buffer[]): CommandLookup {
-  const [first = Buffer.alloc(0), second] = request;
-  const name = toKeyword(first);
+const TOP_LEVEL_COMMANDS = new Map(COMMANDS.entries().filter(([name]) => !name.includes("|")));
 
-  if (second !== undefined && WITH_SUBCOMMANDS.includes(name)) {
-    const fullName = `${name}|${toKeyword(second)}`;
+export function lookUp(request: readonly Buffer[]): CommandLookup {
+  const keyword = toKeyword(request[0] ?? Buffer.alloc(0));
+  const spec = TOP_LEVEL_COMMANDS.get(keyword);
+  // The table's copy of a name is interned, which makes all later comparisons with it cheap.
+  const name = spec?.name ?? keyword;
+
+  if (request[1] !== undefined && WITH_SUBCOMMANDS.has(name)) {
+    const fullName = `${name}|${toKeyword(request[1])}`;
     return { name: fullName, spec: COMMANDS.get(fullName), args: request.slice(2) };
   }
-  return {
-    name,
-    spec: name.includes("|") ? undefined : COMMANDS.get(name),
-    args: request.slice(1),
-  };
+  return { name, spec, args: request.slice(1) };
 }
 
 export function unsupportedError([name = Buffer.alloc(0), ...args]: readonly Buffer[]): ReplyError {
-  if (args[0] !== undefined && WITH_SUBCOMMANDS.includes(toKeyword(name))) {
+  if (args[0] !== undefined && WITH_SUBCOMMANDS.has(toKeyword(name))) {
     const container = quote(name).toUpperCase();
     return new ReplyError(`ERR unknown subcommand '${quote(args[0])}'. Try ${container} HELP.`);
   }
@@ -223,10 +231,6 @@ function findKeys(request: readonly Buffer[]): Buffer[] {
   return keyArguments(request, spec);
 }
 
-function topLevelCommands(): CommandSpec[] {
-  return [...COMMANDS.values()].filter(({ name }) => !name.includes("|"));
-}
-
 function subcommandsOf(container: string): CommandSpec[] {
   return SUPPORTED_COMMANDS.filter(({ name }) => name.startsWith(`${container}|`));
 }
@@ -247,7 +251,7 @@ function named(names: readonly Buffer[], commandName: string): (CommandSpec | nu
     throw new RefusalError("request-size", `${arityError(commandName).message}: name ${limit}`);
   }
   return names.length === 0
-    ? topLevelCommands()
+    ? [...TOP_LEVEL_COMMANDS.values()]
     : names.map((name) => COMMANDS.get(toKeyword(name)) ?? null);
 }
 

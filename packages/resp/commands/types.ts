@@ -2,13 +2,16 @@
 import { isUtf8 } from "node:buffer";
 import { BINARY_TYPE, TEXT_TYPE } from "@dnd/api";
 import { type Collection, EditedCollection } from "../collections/edited_collection.ts";
-import { type CollectionType, decode, TYPES_BY_MEDIA_TYPE } from "../collections/encoding.ts";
+import { COLLECTION_TYPES, type CollectionType, decode } from "../collections/encoding.ts";
 import { decodeOnce } from "../collections/setup.ts";
 import type { StoredValue, ValueHeader } from "../host.ts";
 import { ReplyError } from "../reply.ts";
 import { AppendedString } from "./appended_string.ts";
 
 type TypeName = "string" | CollectionType["name"];
+
+/** The start of the media type of every collection, which tells most strings at a glance. */
+const MEDIA_TYPE_PREFIX = "application/vnd.dnd.redis-";
 
 const NO_BYTES = new Uint8Array();
 
@@ -70,7 +73,9 @@ export function typeOf(stored: StoredValue): TypeName {
   if (stored instanceof Draft) {
     return stored.content instanceof AppendedString ? "string" : stored.content.type.name;
   }
-  return TYPES_BY_MEDIA_TYPE.get(stored.contentType?.split(";")[0])?.name ?? "string";
+  const { contentType = "" } = stored;
+  const mediaType = contentType.startsWith(MEDIA_TYPE_PREFIX) && contentType.split(";")[0];
+  return COLLECTION_TYPES.find((type) => type.mediaType === mediaType)?.name ?? "string";
 }
 
 /** Takes an absent key for an empty string, and throws WRONGTYPE for a collection. */

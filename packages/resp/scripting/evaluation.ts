@@ -2,7 +2,7 @@
 // ordinary commands to a local copy of its keys. The store sees only the final state, so a script
 // has the same guarantees as INCR.
 import assert from "node:assert/strict";
-import { HASH, SET, SORTED_SET } from "../collections/encoding.ts";
+import { COLLECTION_TYPES, SORTED_SET } from "../collections/encoding.ts";
 import { hashRankingOf, rankingOf } from "../collections/ranking.ts";
 import { SMALL_COLLECTION_BYTES } from "../collections/turns.ts";
 import { toKeyword } from "../commands/arguments.ts";
@@ -138,7 +138,8 @@ export class Evaluation implements PendingScript {
       throw this.#failure;
     }
 
-    const script = this.#script as Script;
+    const script = this.#script;
+    assert(script !== undefined, "a script runs only once it has been found");
     const memberCount = storeKeys
       .values()
       .map((key) => workspace.get(key))
@@ -275,7 +276,7 @@ export class Evaluation implements PendingScript {
  * @returns the number of members, which is 0 for any other value
  */
 function setUpCollection(current: StoredValue, { source }: Script): number {
-  const type = [HASH, SET, SORTED_SET].find(({ name }) => name === typeOf(current));
+  const type = COLLECTION_TYPES.find(({ name }) => name === typeOf(current));
   if (type === undefined) {
     return 0;
   }

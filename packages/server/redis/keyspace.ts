@@ -106,14 +106,9 @@ export class ReplicatedKeyspace implements Keyspace {
     return this.#admit(classOf("read", { r }), work, requester);
   }
 
-  async put(
-    key: string,
-    stored: StoredValue,
-    ttlMs?: number,
-    requester?: Requester,
-  ): Promise<void> {
+  put(key: string, stored: StoredValue, ttlMs?: number, requester?: Requester): Promise<unknown> {
     const { value, contentType, expiresAt: absoluteExpiry } = stored;
-    await this.#execute({ op: "put", key, value, contentType, ttlMs, absoluteExpiry }, requester);
+    return this.#execute({ op: "put", key, value, contentType, ttlMs, absoluteExpiry }, requester);
   }
 
   async delete(key: string, requester?: Requester): Promise<boolean> {
