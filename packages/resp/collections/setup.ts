@@ -2,6 +2,7 @@
 // time for each member, but later commands of the same operation share it. If it counted towards
 // their time limits, the first command would use up the time slice, and each command of a pipeline
 // would need its own setup and rewrite.
+import assert from "node:assert/strict";
 import { startStopwatch } from "../stopwatch.ts";
 
 /**
@@ -24,6 +25,7 @@ let current: Setup | undefined;
 
 /** Runs the commands of an operation, and keeps `setup` up to date meanwhile. */
 export function measureSetup<T>(keyCount: number, run: (setup: Readonly<Setup>) => T): T {
+  assert(current === undefined, "only one operation computes at a time");
   current = { remainingSteps: SETUP_STEPS_PER_KEY * keyCount, cpuMs: 0 };
   try {
     return run(current);

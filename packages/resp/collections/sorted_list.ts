@@ -1,6 +1,7 @@
 // A sorted list with access by rank. In a single array, each insert or removal would shift all the
 // later items, and emptying a collection one member at a time would take quadratic time. The items
 // are therefore kept in chunks, which are few enough to be counted one by one.
+import assert from "node:assert/strict";
 
 /** A chunk is split when it reaches twice this length. */
 const CHUNK_LENGTH = 512;
@@ -75,7 +76,8 @@ export class SortedList<Item> {
   /** The item must be in the list. */
   remove(item: Item): void {
     const { chunk, chunkIndex, offset } = this.#locate((each) => this.#compare(each, item) < 0);
-    chunk.splice(offset, 1);
+    const [removed] = chunk.splice(offset, 1);
+    assert(removed !== undefined && this.#compare(removed, item) === 0, "the item was in the list");
     this.#length--;
 
     if (chunk.length === 0) {

@@ -24,6 +24,8 @@ export class Workspace {
   readonly now: number;
   /** The memory that the changes have taken. */
   addedBytes = 0;
+  /** How often a key has been set. */
+  setCount = 0;
   readonly #origin: Origin;
   #changes: Map<string, KeyChange> | undefined;
 
@@ -47,6 +49,7 @@ export class Workspace {
 
   /** @param isWritten true for a write whose value has expired at once */
   set(key: string, next: StoredValue | null, isWritten: boolean = next !== null): void {
+    this.setCount++;
     this.addedBytes += next === null ? 0 : addedBytes(this.get(key), next);
     const leavesTombstone = isWritten || this.#changes?.get(key)?.leavesTombstone === true;
     (this.#changes ??= new Map()).set(key, { next, leavesTombstone });

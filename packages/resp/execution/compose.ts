@@ -1,5 +1,6 @@
 // Runs the jobs of one operation on the values of their keys. This is the body of a change
 // function, so it cannot wait, and the store may call it several times.
+import assert from "node:assert/strict";
 import { performance } from "@dnd/async";
 import { measureSetup, type Setup } from "../collections/setup.ts";
 import type { KeyPlan } from "../commands/command.ts";
@@ -120,10 +121,16 @@ function apply(job: Job, workspace: Workspace, setup: Readonly<Setup>): Attempt 
 }
 
 function tryPlan(plan: KeyPlan, workspace: Workspace): Reply {
+  const { setCount } = workspace;
   try {
-    return plan.run(workspace);
+    const reply = plan.run(workspace);
+    assert(plan.kind !== "read" || workspace.setCount === setCount, "a read changes nothing");
+    return reply;
   } catch (error) {
-    return asReply(error);
+    const reply = asReply(error);
+    const isHarmless = reply instanceof AbortingError || workspace.setCount === setCount;
+    assert(isHarmless, "a command fails only before it has changed a key");
+    return reply;
   }
 }
 
