@@ -16,24 +16,21 @@ import { type Parsed, RequestParser } from "./parser.ts";
 import type { Session } from "./session/session.ts";
 import { CommandWindow, type MemoryLease, WINDOW_BYTES } from "./window.ts";
 
-const KIB = 1024;
-const MIB = 1024 * KIB;
-
 /**
  * The lowest limit on the size of an argument. Keys and patterns are arguments too, and a small
  * `maxValueBytes` must not get them refused.
  */
-const MIN_ARGUMENT_LIMIT_BYTES = 64 * KIB;
-const MAX_REQUEST_BYTES = 32 * MIB;
+const MIN_ARGUMENT_LIMIT_BYTES = 64 * 1024;
+const MAX_REQUEST_BYTES = 32 * 1024 * 1024;
 
 /** After a chunk of this size, the other connections get their turn. */
-const TURN_BYTES = 16 * KIB;
+const TURN_BYTES = 16 * 1024;
 
 /** An idle connection may keep this much, such as a transaction that a person is typing. */
-const MAX_IDLE_BYTES = 4 * KIB;
+const MAX_IDLE_BYTES = 4 * 1024;
 
 /** Before AUTH, a connection takes nothing from the budget, and may buffer only this much. */
-const MAX_UNAUTHENTICATED_BYTES = 20 * KIB;
+const MAX_UNAUTHENTICATED_BYTES = 20 * 1024;
 
 /**
  * A client may send AUTH and a long pipeline together. While input is waiting to be parsed,
@@ -80,8 +77,7 @@ export class Connection {
   readonly #session: Session;
   readonly #parser: RequestParser;
   readonly #pipelines = new PipelineDetector();
-  readonly #onDrop: ConnectionOptions["onDrop"];
-  readonly #onBacklog: ConnectionOptions["onBacklog"];
+  readonly #listener: Pick<ConnectionOptions, "onDrop" | "onBacklog">;
   readonly #window: CommandWindow;
   /** Covers what waits for the client: input, an open transaction, and unread replies. */
   readonly #buffers: MemoryLease;
@@ -97,12 +93,10 @@ export class Connection {
   #isScheduled = false;
   #startedCount = 0;
 
-  constructor(socket: Duplex, options: ConnectionOptions) {
-    const { session, maxValueBytes, budget, onDrop, onBacklog } = options;
+  constructor(socket: Duplex, { session, maxValueBytes, budget, ...listener }: ConnectionOptions) {
     this.#socket = socket;
     this.#session = session;
-    this.#onDrop = onDrop;
-    this.#onBacklog = onBacklog;
+    this.#listener = listener;
     this.#parser = new RequestParser({
       maxArgumentBytes: Math.max(maxValueBytes, MIN_ARGUMENT_LIMIT_BYTES),
       maxRequestBytes: MAX_REQUEST_BYTES,
@@ -138,27 +132,29 @@ export class Connection {
   /** Call this when the socket has been idle for long. Closes it if it holds memory. */
   closeIfStalled(): void {
     if (!this.isWorking && this.#bufferedBytes() > MAX_IDLE_BYTES) {
-      this.#onDrop("memory");
+      this.#listener.onDrop("memory");
       this.destroy();
     }
   }
 
   /** Starts no more commands, and closes once those in progress have been answered. */
   close(): void {
-    this.#stop();
+    this.#input = "stopped";
+    this.#parser.clear();
+    this.#schedule();
   }
 
   /** Like {@linkcode close}, but answers the commands in progress now, with an unknown outcome. */
   interrupt(): void {
-    this.#window.answerAll(encodeError(SERVER_STOPPING));
-    this.#stop();
+    this.#window.failAll(SERVER_STOPPING);
+    this.close();
   }
 
   /** Closes the socket now, starts no more commands, and stops reads and slow scripts. */
   destroy(): void {
     this.#socket.destroy();
     this.#session.close();
-    this.#stop();
+    this.close();
   }
 
   #receive(chunk: Buffer): void {
@@ -218,21 +214,19 @@ export class Connection {
     // Node.js stops reading it only once its own buffer is full.
     const { readableLength, readableHighWaterMark } = this.#socket;
     const hasWaitingInput = !needsInput || readableLength >= readableHighWaterMark;
-    this.#measureBacklog(hasWaitingInput && isClientReading);
-  };
-
-  #measureBacklog(isBehind: boolean): void {
-    this.#behindSince = isBehind ? (this.#behindSince ?? performance.now()) : undefined;
-    if (this.#behindSince !== undefined) {
-      this.#onBacklog?.(performance.now() - this.#behindSince);
+    if (hasWaitingInput && isClientReading) {
+      this.#behindSince ??= performance.now();
+      this.#listener.onBacklog?.(performance.now() - this.#behindSince);
+    } else {
+      this.#behindSince = undefined;
     }
-  }
+  };
 
   /** Returns whether the connection has run out of input. */
   #advance(): boolean {
     const needsInput = this.#startCommands();
     if (needsInput && this.#input === "ended") {
-      this.#stop();
+      this.close();
     }
 
     this.#regulateReading(needsInput || this.#input === "stopped" || this.#shouldLookForFin());
@@ -240,7 +234,11 @@ export class Connection {
     if (this.#input === "stopped" && !this.isWorking) {
       this.#end();
     } else if (this.#window.first?.replyType !== undefined && this.#socket.writable) {
-      this.#probeTimer ??= setTimeout(() => this.#probe(), PROBE_INTERVAL_MS).unref();
+      this.#probeTimer ??= setTimeout(() => {
+        this.#probeTimer = undefined;
+        this.#schedule();
+        this.#window.probe();
+      }, PROBE_INTERVAL_MS).unref();
     }
     return needsInput;
   }
@@ -254,17 +252,15 @@ export class Connection {
     );
   }
 
-  #probe(): void {
-    this.#probeTimer = undefined;
-    this.#schedule();
-    this.#window.probe();
-  }
-
   /** Fills the window. Returns whether it has run out of input. */
   #startCommands(): boolean {
     const mayStart = this.#socket.writable || this.#window.hasProbed;
-    while (this.#input !== "stopped" && mayStart && this.#hasRoom()) {
-      const parsed = this.#parser.next(this.#session.isAuthenticated);
+    while (this.#input !== "stopped" && mayStart && this.#window.hasRoom()) {
+      const { isAuthenticated, isBlocked } = this.#session;
+      if (this.isWorking && (!isAuthenticated || isBlocked)) {
+        break;
+      }
+      const parsed = this.#parser.next(isAuthenticated);
       if (parsed === undefined) {
         return true;
       }
@@ -272,11 +268,6 @@ export class Connection {
       this.#start(parsed);
     }
     return this.#parser.heldBytes === 0;
-  }
-
-  #hasRoom(): boolean {
-    const mustWait = this.isWorking && (!this.#session.isAuthenticated || this.#session.isBlocked);
-    return !mustWait && this.#window.hasRoom();
   }
 
   #start(parsed: Parsed): void {
@@ -287,24 +278,26 @@ export class Connection {
       case "empty":
         // An empty request gets no reply, but takes a place in the window. Otherwise a flood of
         // them would be parsed without a pause, and block the event loop.
-        this.#reply([]);
+        this.#window.add([]);
+        this.#schedule();
         break;
       case "refused":
         this.#session.recordRefusal({ limit: parsed.limit, message: parsed.error });
-        this.#reply([encodeError(parsed.error)]);
+        this.#window.refuse(parsed.error);
+        this.#schedule();
         break;
       case "malformed":
         if (parsed.limit !== undefined && this.#session.isAuthenticated) {
           this.#session.recordRefusal({ limit: parsed.limit, message: parsed.error });
         }
-        this.#reply([encodeError(parsed.error)]);
-        this.#stop();
+        this.#window.refuse(parsed.error);
+        this.close();
         break;
       case "http":
         // A malicious web page can send an HTTP request to a loopback port, with Redis commands in
         // its body. Close the connection before those commands are parsed.
-        this.#onDrop("http");
-        this.#stop();
+        this.#listener.onDrop("http");
+        this.close();
         break;
     }
   }
@@ -335,13 +328,8 @@ export class Connection {
     }
 
     if (this.#session.isClosing) {
-      this.#stop();
+      this.close();
     }
-  }
-
-  #reply(reply: Uint8Array[]): void {
-    this.#window.add(reply);
-    this.#schedule();
   }
 
   readonly #onWritten = (): void => {
@@ -392,16 +380,10 @@ export class Connection {
 
   #stopForMemory(): void {
     if (this.#input !== "stopped") {
-      this.#onDrop("memory");
-      this.#reply([encodeError(OUT_OF_MEMORY)]);
-      this.#stop();
+      this.#listener.onDrop("memory");
+      this.#window.refuse(OUT_OF_MEMORY);
+      this.close();
     }
-  }
-
-  #stop(): void {
-    this.#input = "stopped";
-    this.#parser.clear();
-    this.#schedule();
   }
 
   #end(): void {
@@ -415,8 +397,4 @@ export class Connection {
       socket.end(() => setTimeout(() => socket.destroy(), LINGER_MS).unref());
     }
   }
-}
-
-function encodeError(error: string): Uint8Array {
-  return Buffer.from(`-${error}\r\n`);
 }

@@ -2,6 +2,7 @@
 // include the prefix of their database (see keys.ts).
 
 import type {
+  Changed,
   ChangeFunction,
   FoundKey,
   KeysChangeFunction,
@@ -11,14 +12,7 @@ import type {
 import type { Stopwatch } from "@dnd/async";
 import type { SlotMap } from "./cluster/slot_map.ts";
 
-export type {
-  Changed,
-  ChangeFunction,
-  FoundKey,
-  KeysChangeFunction,
-  LikelyEffect,
-  StoredValue,
-} from "@dnd/api";
+export type { Changed, ChangeFunction, FoundKey, KeysChangeFunction, LikelyEffect, StoredValue };
 
 /** What is known of a value without its bytes. */
 export interface ValueHeader extends Omit<StoredValue, "value"> {

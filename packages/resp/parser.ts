@@ -35,7 +35,7 @@ const EMPTY: Buffer = Buffer.alloc(0);
 const HTTP_LINE = /^(post\s|post$|host:|\S+ (\/|\*|https?:)\S* HTTP\/\d\.\d\r?$)/i;
 
 /** A request beyond these limits is skipped, and refused. */
-export interface RequestLimits {
+interface RequestLimits {
   /** The largest argument, in bytes. */
   maxArgumentBytes: number;
   /** The largest total of the arguments, each with an overhead that also limits their number. */

@@ -108,9 +108,14 @@ export class CommandWindow {
     return isGranted;
   }
 
-  /** Gives this reply to each command that has none yet. */
-  answerAll(reply: Uint8Array): void {
-    this.#pending.forEach((pending) => (pending.reply ??= [reply]));
+  /** Adds a request that gets an error without running. */
+  refuse(error: string): void {
+    this.add(encodeError(error));
+  }
+
+  /** Answers each command that has no reply yet with an error. */
+  failAll(error: string): void {
+    this.#pending.forEach((pending) => (pending.reply ??= encodeError(error)));
   }
 
   /** Provokes a reset, if a long read is running and its client has gone. */
@@ -172,6 +177,10 @@ export class CommandWindow {
   release(): void {
     this.#lease.release();
   }
+}
+
+function encodeError(error: string): Uint8Array[] {
+  return [Buffer.from(`-${error}\r\n`)];
 }
 
 /** Joins each run of small chunks. */

@@ -84,7 +84,7 @@ interface Encoded {
 }
 
 /** How a collection differs from an earlier one. A change to null is a removal. */
-export interface Difference<Value> {
+interface Difference<Value> {
   base: Members<Value>;
   changes: Members<Value | null>;
 }

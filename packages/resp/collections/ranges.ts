@@ -24,7 +24,7 @@ interface RangeOptions extends RangeForm {
   count: number;
 }
 
-export interface RangeQuery {
+interface RangeQuery {
   select: (ranking: Ranking) => Ranked[];
   withScores: boolean;
 }

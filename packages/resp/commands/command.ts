@@ -1,5 +1,5 @@
-// A command turns its arguments into a *plan*, without any I/O. Most plans are pure functions of the
-// keys that they name. Several of those compose into one, which is all that a transaction or a
+// A command turns its arguments into a *plan*, without any I/O. Most plans are pure functions of
+// the keys that they name. Several of those compose into one, which is all that a transaction or a
 // script needs to be atomic.
 import type {
   ChangeFunction,

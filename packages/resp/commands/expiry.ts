@@ -19,7 +19,7 @@ export const TIME_FORMATS = {
   pxat: { unitMs: 1, isRelative: false, description: "as a Unix time in milliseconds" },
 };
 
-export type TimeFormat = (typeof TIME_FORMATS)[keyof typeof TIME_FORMATS];
+type TimeFormat = (typeof TIME_FORMATS)[keyof typeof TIME_FORMATS];
 
 /** Returns an expiry time in Unix milliseconds, given the time at which its command runs. */
 export type Expiry = (now: number) => number;

@@ -179,6 +179,15 @@ describe("Scheduler", () => {
       expect(operations).to.deep.equal(["modifyAll"]);
     });
 
+    it("sets no key of a block whose script without keys exceeds a limit", async () => {
+      const script = "EVAL return('x'):rep(1e6):rep(99) 0";
+
+      const { replies, operations } = await run("MULTI", "MSET a 1 b 2", script, "EXEC", "GET a");
+
+      expect(replies.slice(-2).join()).to.match(/^-EXECABORT .*memory limit.*,\$-1$/);
+      expect(operations).not.to.include("put");
+    });
+
     it("reads from a majority while it watches", async () => {
       const { operations } = await run("WATCH a", "GET a", "MULTI", "SET a 1", "EXEC", "GET a");
 

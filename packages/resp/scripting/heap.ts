@@ -19,7 +19,7 @@ const MAX_SMALL_BYTES = 64;
 const SLAB_BYTES = 64 * 1024;
 
 /** The allocator and the memory of an Emscripten module. */
-export interface WasmMemory {
+interface WasmMemory {
   /** Emscripten replaces this view whenever the memory grows, so it must not be cached. */
   readonly HEAPU32: Uint32Array;
   _malloc(bytes: number): number;

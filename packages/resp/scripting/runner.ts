@@ -57,7 +57,7 @@ let reservedUntil = 0;
 const slowScripts = new Map<string, number>();
 
 /** The CPU time of one command's interrupted runs. Its limit ends the retries on a busy machine. */
-export interface ScriptUsage {
+interface ScriptUsage {
   interruptedMs: number;
 }
 

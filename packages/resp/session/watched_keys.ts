@@ -1,6 +1,6 @@
-// WATCH, as optimistic concurrency control. It notes the version of each key, and EXEC compares them within its
-// own transaction. A deleted key keeps a version, so one that was created and deleted has changed.
-// An expiry makes no new version, so it is also noted whether the key existed.
+// WATCH notes the version of each key, and EXEC compares them within its own transaction. A deleted
+// key keeps a version, so one that was created and deleted has changed. An expiry makes no new
+// version, so it is also noted whether the key existed.
 import { onKeys, type Plan } from "../commands/command.ts";
 import type { Workspace } from "../commands/workspace.ts";
 import { OK, WATCHED_KEY_CHANGED } from "../reply.ts";
