@@ -64,7 +64,7 @@ export interface Requester {
   recordQueuePosition?(position: number): void;
   /** Call this when a change starts over, because it has conflicted with another node's. */
   recordConflict?(): void;
-  /** Call this when the operation begins to wait for the store's lock of a transaction. */
+  /** Call this when the operation begins to wait for a transaction that holds a key. */
   recordLockWait?(key: string, ended: Promise<unknown>): void;
   /** Call this with the size of the value that the operation has sent, read or changed. */
   recordValue?(bytes: number): void;
@@ -202,7 +202,7 @@ export interface Contention {
   conflictMs: number;
 }
 
-/** How a command has waited for the locks that the store's transactions have on its keys. */
+/** How a command has waited for the transactions that hold its keys. */
 export interface LockWait {
   /** The first such key. */
   key: string;
