@@ -42,9 +42,9 @@ port.on("message", (request: WorkerRequest) => void handleRequest(request));
 
 async function handleRequest({ requestId, method, args }: WorkerRequest): Promise<void> {
   try {
-    const target: object | undefined = method in engine ? engine : engine.swim;
-    const value: unknown =
-      target && (await Reflect.apply(Reflect.get(target, method), target, args));
+    const target = (method in engine ? engine : engine.swim) as EngineCalls | undefined;
+    const call = target?.[method].bind(target) as ((...args: unknown[]) => unknown) | undefined;
+    const value = await call?.(...args);
     post({ type: "result", requestId, value });
   } catch (thrown) {
     const error = thrown as NodeJS.ErrnoException;

@@ -78,11 +78,11 @@ export async function verifyFile(name: string, content: Buffer, pacer?: Pacer): 
   const slices = name.endsWith(".ldb") ? verifyTable(content) : verifyLog(content);
   const checkSlice = async () => slices.next();
   while (true) {
-    const { done, value: isIntact } = await (pacer?.run(checkSlice) ?? checkSlice());
-    if (done === true) {
+    const slice = await (pacer?.run(checkSlice) ?? checkSlice());
+    if (slice.done === true) {
       return;
     }
-    if (!isIntact) {
+    if (!slice.value) {
       throw new DamagedFileError(name);
     }
     await nextIteration();
