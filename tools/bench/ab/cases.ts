@@ -2,12 +2,13 @@
 import { once } from "node:events";
 import { Agent, type IncomingMessage, request } from "node:http";
 import type { Client } from "@dnd/client";
-import { importCreateClient, type NodeProcess } from "@dnd/harness";
+import { importCreateClient } from "@dnd/harness";
 import { check, CheckedCommands, type Send } from "../service/checked_commands.ts";
 import { createValue, DATABASES, sessionKey } from "../service/data_set.ts";
 import { DATA_PREFIX } from "../service/fill.ts";
 import { connect } from "../service/load.ts";
 import { MIX } from "../service/workload.ts";
+import type { DndTarget, Target } from "./contenders.ts";
 import { REDIS_CASES, type RedisCall } from "./redis_cases.ts";
 
 /** The fixed window of a typical rate limiter. */
@@ -16,12 +17,6 @@ const LIMITER_SCRIPT = `
   if count == 1 then redis.call("PEXPIRE", KEYS[1], ARGV[1]) end
   return count`;
 const LIMITER_WINDOW_MS = 3_600_000;
-
-/** The cluster of one build. */
-export interface Target {
-  checkout: string;
-  nodes: readonly NodeProcess[];
-}
 
 export interface Connections {
   /** Sends one request about a session, and rejects if its reply is wrong. */
@@ -35,10 +30,15 @@ export interface Case {
   requestsPerPut: number;
   /** How many requests are in flight. Default: that of the run. */
   concurrency?: number | undefined;
-  connect: (target: Target) => Connections | Promise<Connections>;
+  /** Returns undefined if the system has no such requests. */
+  connect: (target: Target) => Connections | Promise<Connections> | undefined;
 }
 
-export const CASES: readonly Case[] = [
+interface DndCase extends Omit<Case, "connect"> {
+  connect: (target: DndTarget) => Connections | Promise<Connections>;
+}
+
+const DND_CASES: readonly DndCase[] = [
   { name: "put", requestsPerPut: 1, connect: (target) => overHttp(target, "PUT") },
   { name: "get", requestsPerPut: 2, connect: (target) => overHttp(target, "GET") },
   { name: "client-put", requestsPerPut: 1, connect: (target) => withClient(target, putSession) },
@@ -58,16 +58,45 @@ export const CASES: readonly Case[] = [
     requestsPerPut: 1,
     connect: (target) => withClient(target, incrementHotKey, "worker"),
   },
-  { name: "mix", requestsPerPut: 1, connect: (target) => overRedis(target, createMix()) },
   { name: "limiter", requestsPerPut: 0.5, connect: (target) => overRedis(target, runLimiter) },
   ...REDIS_CASES.map(({ call, ...rest }) => ({
     ...rest,
-    connect: (target: Target) => overRedis(target, call),
+    connect: (target: DndTarget) => overRedis(target, call),
   })),
 ];
 
+export const CASES: readonly Case[] = [
+  ofCommands("mix", 1, MIX),
+  ofCommands("redis-get", 2, ["get"]),
+  ofCommands("redis-set", 1, ["set"]),
+  ofCommands("redis-incr", 0.5, ["incr"]),
+  ...DND_CASES.map((dndCase) => ({
+    ...dndCase,
+    connect: (target: Target) => (target.system === "dnd" ? dndCase.connect(target) : undefined),
+  })),
+];
+
+/** A case of Redis commands on one key, in rotation. etcd gets their equivalents. */
+function ofCommands(
+  name: string,
+  requestsPerPut: number,
+  rotation: readonly (typeof MIX)[number][],
+): Case {
+  const connectTo = (target: Target): Connections => {
+    const commands = new CheckedCommands();
+    let sentCount = 0;
+    const call: RedisCall = (send, index) =>
+      commands[inRotation(rotation, sentCount++)](send, index);
+
+    return target.system === "dnd"
+      ? overRedis(target, call)
+      : { send: (index, { worker }) => call(target.send, index, worker), close: () => undefined };
+  };
+  return { name, requestsPerPut, connect: connectTo };
+}
+
 /** Sends all requests of a turn to one node. */
-function overHttp({ nodes }: Target, method: "PUT" | "GET"): Connections {
+function overHttp({ nodes }: DndTarget, method: "PUT" | "GET"): Connections {
   const agent = new Agent({ keepAlive: true });
   const query = method === "PUT" ? "w=quorum" : "r=quorum";
   const headers = method === "PUT" ? { "Content-Type": "application/octet-stream" } : {};
@@ -91,7 +120,7 @@ function overHttp({ nodes }: Target, method: "PUT" | "GET"): Connections {
  * unless they are spread over a client for each node.
  */
 async function withClient(
-  { checkout, nodes }: Target,
+  { checkout, nodes }: DndTarget,
   call: (client: Client, index: number) => Promise<unknown>,
   spreadBy: "turn" | "worker" = "turn",
 ): Promise<Connections> {
@@ -123,7 +152,7 @@ function incrementHotKey(client: Client): Promise<unknown> {
 }
 
 /** Gives each worker a connection, and spreads them over the nodes. */
-function overRedis({ nodes }: Target, call: RedisCall): Connections {
+function overRedis({ nodes }: DndTarget, call: RedisCall): Connections {
   const connections: ReturnType<typeof connect>[] = [];
   return {
     send(index, { worker }) {
@@ -133,12 +162,6 @@ function overRedis({ nodes }: Target, call: RedisCall): Connections {
     },
     close: () => connections.forEach((connection) => connection.disconnect()),
   };
-}
-
-function createMix(): RedisCall {
-  const commands = new CheckedCommands();
-  let sentCount = 0;
-  return (send, index) => commands[inRotation(MIX, sentCount++)](send, index);
 }
 
 function runLimiter(send: Send, index: number): Promise<unknown> {

@@ -1,22 +1,23 @@
 // A machine's speed drifts by more than most changes are worth, so builds cannot be measured one
-// after the other. Each gets a cluster, and they take *turns* at the same small amount of work,
+// after the other. Each gets clusters, and those take *turns* at the same small amount of work,
 // several times a second and in random order. A drift then affects all alike.
 //
-// Two processes of one build also differ, mostly by when and how V8 compiles their code. Every node
-// therefore coordinates some turns, and each *round* starts new clusters. V8's own threads work in
-// bursts that would hide a small change, so the report has figures without and with them.
+// Two processes of one build also differ, mostly by when and how V8 compiles their code. Each build
+// therefore has several clusters, in which every node coordinates, and each *round* starts new ones.
+// V8's own threads work in bursts that would hide a small change, so the report has figures without
+// and with them.
 //
 // The nodes' CPU time includes the turns of the others. Otherwise a build could seem cheaper by
 // postponing work, and a compaction would count or not depending on when it ran.
 import { randomInt } from "node:crypto";
 import process from "node:process";
-import { binOf, Cluster, shuffle, threadCpuTimes } from "@dnd/harness";
-import { VALUE_BYTES } from "../service/data_set.ts";
-import { dataLines, importRange } from "../service/fill.ts";
-import type { Case, Connections, Target } from "./cases.ts";
+import { Cluster, shuffle, threadCpuTimes } from "@dnd/harness";
+import { waitUntilIdle } from "../comparison/measure.ts";
+import type { Case, Connections } from "./cases.ts";
+import { type Build, type DataSet, startTarget, type Target } from "./contenders.ts";
 
-const NODE_COUNT = 3;
-const FILL_TIMEOUT_MS = 3_600_000;
+/** Allows a minute for a cluster to load its caches. */
+const MAX_IDLE_POLLS = 600;
 
 /** The names of the threads in which V8 compiles code and collects garbage. */
 const V8_THREAD = /V8Worker|DelayedTask/;
@@ -24,22 +25,17 @@ const V8_THREAD = /V8Worker|DelayedTask/;
 /** Each worker sends several requests, or a turn would only ramp up and down. */
 const PUTS_PER_TURN = { base: 30, perWorker: 5 };
 
-export interface Build {
-  name: string;
-  checkout: string;
-  /** Flags for Node.js. */
-  execArgv: string[];
-}
-
 export interface Settings {
   cases: readonly Case[];
-  keyCount: number;
+  dataSet: DataSet;
   concurrency: number;
+  /** Of each build, in each round. */
+  clusters: number;
   rounds: number;
   turns: number;
 }
 
-/** What the turns of one build have taken together. */
+/** What the turns of one cluster have taken together. */
 export interface Cost {
   build: string;
   requestCount: number;
@@ -51,10 +47,10 @@ export interface Cost {
   clientCpuMs: number;
 }
 
-/** For the name of each case, the cost of each build in their given order. */
+/** For the name of each case, the cost of each cluster, in the order of their builds. */
 export type Results = Map<string, Cost[]>;
 
-/** What each build does in one turn. */
+/** What each cluster does in one turn. */
 interface Work {
   turn: number;
   sessions: number[];
@@ -72,28 +68,27 @@ export async function measureBuilds(builds: Build[], settings: Settings): Promis
   const results: Results = new Map();
 
   for (let round = 1; round <= settings.rounds; round++) {
-    const clusters = builds.map(({ checkout, execArgv }) => {
-      const options = {
-        bin: binOf(checkout),
-        execArgv,
-        redis: true,
-        flags: ["--log-level=error"],
-      };
-      return { checkout, cluster: new Cluster(options) };
-    });
-    try {
-      console.log(`Round ${round} of ${settings.rounds}: filling`);
-      await Promise.all(clusters.map(({ cluster }) => startAndFill(cluster, settings.keyCount)));
-      const targets = clusters.map(({ checkout, cluster }) => ({ checkout, nodes: cluster.nodes }));
+    console.log(`Round ${round} of ${settings.rounds}: starting`);
+    await using clusters = new AsyncDisposableStack();
+    const started: { build: string; target: Target }[] = [];
+    for (const build of builds.flatMap((each) => Array<Build>(settings.clusters).fill(each))) {
+      const target = await startTarget(clusters.use(new Cluster()), build, settings.dataSet);
+      started.push({ build: build.name, target });
+    }
+    await Promise.all(started.map(({ target }) => waitUntilIdle(target, MAX_IDLE_POLLS)));
 
-      for (const benchCase of settings.cases) {
-        console.log(`Round ${round} of ${settings.rounds}: ${benchCase.name}`);
-        const costs = results.get(benchCase.name) ?? builds.map(({ name }) => emptyCost(name));
-        results.set(benchCase.name, costs);
-        await measureCase(benchCase, targets, costs, settings);
+    for (const benchCase of settings.cases) {
+      console.log(`Round ${round} of ${settings.rounds}: ${benchCase.name}`);
+      const contenders: Contender[] = [];
+      for (const { build, target } of started) {
+        const connections = await benchCase.connect(target);
+        if (connections !== undefined) {
+          contenders.push({ target, connections, cost: emptyCost(build) });
+        }
       }
-    } finally {
-      await Promise.all(clusters.map(({ cluster }) => cluster.close()));
+
+      await measureCase(benchCase, contenders, settings);
+      results.getOrInsert(benchCase.name, []).push(...contenders.map(({ cost }) => cost));
     }
   }
   return results;
@@ -103,26 +98,15 @@ function emptyCost(build: string): Cost {
   return { build, requestCount: 0, elapsedMs: 0, serverCpuMs: 0, v8CpuMs: 0, clientCpuMs: 0 };
 }
 
-async function startAndFill(cluster: Cluster, keyCount: number): Promise<void> {
-  await cluster.start(NODE_COUNT);
-  const range = { start: 0, end: keyCount, signal: AbortSignal.timeout(FILL_TIMEOUT_MS) };
-  await importRange(cluster.nodes, (index) => dataLines(index, VALUE_BYTES), range);
-}
-
-/** Adds to the cost of each target. */
+/** Adds to the cost of each contender. */
 async function measureCase(
-  { connect, requestsPerPut, concurrency: ownConcurrency }: Case,
-  targets: Target[],
-  costs: Cost[],
+  { requestsPerPut, concurrency: ownConcurrency }: Case,
+  contenders: Contender[],
   settings: Settings,
 ): Promise<void> {
-  const { keyCount, turns } = settings;
+  const { turns } = settings;
+  const { keyCount } = settings.dataSet;
   const concurrency = ownConcurrency ?? settings.concurrency;
-  const contenders = await Promise.all(
-    targets.map(async (target, position): Promise<Contender> => {
-      return { target, connections: await connect(target), cost: costs[position] as Cost };
-    }),
-  );
   const putCount = PUTS_PER_TURN.base + PUTS_PER_TURN.perWorker * concurrency;
   const length = Math.max(requestsPerPut * putCount, concurrency);
   const alternate = async (turnCount: number, takeTurn: typeof sendAll) => {
@@ -170,7 +154,7 @@ async function sendAllTimed(contender: Contender, work: Work): Promise<void> {
 }
 
 function addCpuTimes({ target, cost }: Contender, sign: 1 | -1): void {
-  for (const { pid } of target.nodes) {
+  for (const pid of target.pids) {
     for (const { name, timeMs } of threadCpuTimes(pid)) {
       cost[V8_THREAD.test(name) ? "v8CpuMs" : "serverCpuMs"] += sign * timeMs;
     }

@@ -65,6 +65,16 @@ export const REDIS_CASES: readonly RedisCase[] = [
   ...reads,
   ...writes,
   {
+    name: "block-10000",
+    requestsPerPut: 0,
+    concurrency: 1,
+    call: (send, index) =>
+      runBlock(
+        send,
+        Array.from({ length: 10_000 }, (_, at) => ["set", `block:${index}:${at}`, VALUE]),
+      ),
+  },
+  {
     name: "block-common-key",
     requestsPerPut: 0.5,
     concurrency: 30,

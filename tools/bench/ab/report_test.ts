@@ -1,22 +1,23 @@
 import { expect } from "chai";
 import { renderReport } from "./report.ts";
 
-function costsOf(...serverCpuMs: number[]) {
-  const others = { build: "a", requestCount: 1000, elapsedMs: 1, v8CpuMs: 1, clientCpuMs: 1 };
+function costsOf(build: string, ...serverCpuMs: number[]) {
+  const others = { build, requestCount: 1000, elapsedMs: 1, v8CpuMs: 1, clientCpuMs: 1 };
   return serverCpuMs.map((ms) => ({ ...others, serverCpuMs: ms }));
 }
 
 describe("The report of bench:ab", () => {
-  it("compares a build with the mean of the identical ones", () => {
-    const report = renderReport(new Map([["put", costsOf(990, 1010, 700)]]));
+  it("compares the mean of a build's clusters with that of the first build", () => {
+    const costs = [...costsOf("old", 990, 1010), ...costsOf("new", 695, 705)];
+    const report = renderReport(new Map([["put", costs]]));
 
-    expect(report).to.include("700 (0.70)").and.not.include("--rounds");
+    expect(report).to.include("700 (0.70)").and.include("695 / 705").and.not.include("--rounds");
   });
 
-  it("gives the largest difference between identical builds as its error", () => {
+  it("gives the largest difference between the clusters of any build as its error", () => {
     const results = new Map([
-      ["put", costsOf(1000, 950, 500)],
-      ["get", costsOf(1000, 1010, 500)],
+      ["put", [...costsOf("old", 1000, 1010), ...costsOf("new", 500, 525)]],
+      ["get", [...costsOf("old", 1000, 1010), ...costsOf("new", 500, 500)]],
     ]);
 
     expect(renderReport(results)).to.include("5.0%").and.include("--rounds");
