@@ -168,6 +168,22 @@ describe("decode", () => {
     expect(() => decode("Update", bytes)).to.throw(RangeError);
   });
 
+  it("decodes text alike from a Buffer and a plain array, also with U+FFFD or a byte order mark", () => {
+    for (const key of ["cart/7", "a\ufffdb", "\ufeffcart", "\ufffd".repeat(100)]) {
+      const bytes = encode("Entry", { key, version: "after" });
+
+      for (const input of [Buffer.from(bytes), new Uint8Array(bytes)]) {
+        expect(decode("Entry", input)).to.include({ key, version: "after" });
+      }
+    }
+  });
+
+  it("rejects invalid UTF-8 in a Buffer, which Node.js would replace with U+FFFD", () => {
+    for (const text of [[0xff], [0xc0, 0x80], [0xed, 0xa0, 0x80], [0x61, 0xe2, 0x82]]) {
+      expect(() => decode("Entry", Buffer.of(0x0a, text.length, ...text))).to.throw();
+    }
+  });
+
   it("rejects a string that is not valid UTF-8", () => {
     expect(() => decode("Entry", Buffer.from("0a01ff", "hex"))).to.throw(Error);
   });

@@ -7,6 +7,7 @@
 
 /** Starts every internal key. U+FFFF is a noncharacter, which Unicode reserves for internal use. */
 const INTERNAL_PREFIX = "\uffffinternal/";
+const FIRST_CODE_UNIT = 0xffff;
 
 /** Starts the key of every record. */
 export const RECORD_PREFIX: string = `${INTERNAL_PREFIX}t`;
@@ -32,7 +33,7 @@ export function internalKey(kind: string, owner: string): string {
 
 /** Whether a key is an internal key. */
 export function isInternalKey(key: string): boolean {
-  return key.startsWith(INTERNAL_PREFIX) && !isRecordKey(key);
+  return hasPrefix(key, INTERNAL_PREFIX) && !isRecordKey(key);
 }
 
 /** Returns the client's key that an internal key belongs to. Any other key is its own owner. */
@@ -47,7 +48,12 @@ export function recordKey(partition: number, ballot: string): string {
 
 /** Whether a key is the record of a transaction. */
 export function isRecordKey(key: string): boolean {
-  return key.startsWith(RECORD_PREFIX) && RECORD_PATTERN.test(key);
+  return hasPrefix(key, RECORD_PREFIX) && RECORD_PATTERN.test(key);
+}
+
+/** Every layer tests each key, so this tells a client's key by its first character alone. */
+function hasPrefix(key: string, prefix: string): boolean {
+  return key.charCodeAt(0) === FIRST_CODE_UNIT && key.startsWith(prefix);
 }
 
 /** Returns the ballot of the attempt after which a record is named. */
