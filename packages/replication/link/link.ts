@@ -258,7 +258,7 @@ export class Link {
     signal?.throwIfAborted();
     const { transport, events } = this.#options;
     const peer = this.#peer;
-    const controller = this.#spareControllers.pop() ?? new AbortController();
+    const controller = this.#spareControllers.pop() ?? createController();
     const startedAt = performance.now();
     // Do not record the latency of a large transfer or a paced call. Its duration depends on its
     // size or on the peer's pacer, and would make a healthy peer look slow.
@@ -319,4 +319,11 @@ export class Link {
       events.emit("rpc", { name, peer, durationMs, sentBytes: body.length, receivedBytes, error });
     }
   }
+}
+
+/** A callback that stays keeps the signal's listener, which each call would otherwise add again. */
+function createController(): AbortController {
+  const controller = new AbortController();
+  onAbort(controller.signal, () => undefined);
+  return controller;
 }

@@ -1,6 +1,6 @@
-// A replica's side of a lookup, the first step of a client's read (see coordinator/key_read.ts).
-// All reads of a coordinator share these responses, so a response must stay small: it has the
-// smallest of the wanted values, and only the headers of the others.
+// A replica's side of a lookup, the first step of a client's read (coordinator/policy/key_read.ts).
+// A coordinator batches the lookups of many reads into one RPC, so the response must stay small. It
+// has the smallest of the wanted values, and only the headers of the others.
 import { contentTypeOf } from "@dnd/api";
 import type { Entry, EntryHeader, KeyVersion } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";

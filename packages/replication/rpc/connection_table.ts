@@ -78,6 +78,8 @@ export class ConnectionTable {
   readonly #established = new Map<string, Connection>();
   /** In eviction order: the exchange that has gone longest without progress is first. */
   readonly #exchanges = new InFlightMap<Exchange, Connection>();
+  /** Spares each call from building and hashing its connection's id. */
+  readonly #ids = new WeakMap<Socket, string>();
   #bytes = 0;
   #sweepTimer: NodeJS.Timeout | undefined;
 
@@ -112,7 +114,7 @@ export class ConnectionTable {
 
   /** Records that a connection is now a WebSocket, on which `notify` sends progress notices. */
   upgrade(socket: Socket, notify: (notice: Notice) => void): void {
-    const connection = this.#find(idOf(socket));
+    const connection = this.#connectionOf(socket);
     if (connection !== undefined) {
       connection.notify = notify;
       connection.countedBytes = connection.socket.bytesRead;
@@ -134,7 +136,7 @@ export class ConnectionTable {
 
   /** Starts an exchange. Returns undefined if its connection has been closed instead. */
   begin(socket: Socket): Exchange | undefined {
-    const connection = this.#find(idOf(socket));
+    const connection = this.#connectionOf(socket);
     if (connection === undefined) {
       socket.destroy();
       return undefined;
@@ -230,7 +232,7 @@ export class ConnectionTable {
 
   /** Closes a connection whose caller has broken the protocol. */
   reject(socket: Socket, reason: RejectionReason): void {
-    const connection = this.#find(idOf(socket));
+    const connection = this.#connectionOf(socket);
     socket.destroy();
     if (connection !== undefined) {
       this.#close(connection, reason);
@@ -242,6 +244,10 @@ export class ConnectionTable {
     for (const connection of [...this.#onProbation.values(), ...this.#established.values()]) {
       this.#close(connection);
     }
+  }
+
+  #connectionOf(socket: Socket): Connection | undefined {
+    return this.#find(this.#ids.getOrInsertComputed(socket, idOf));
   }
 
   #find(id: string): Connection | undefined {
