@@ -266,6 +266,14 @@ export function hasCode(error: unknown, ...codes: DndErrorCode[]): boolean {
   return error instanceof DndError && codes.includes(error.code);
 }
 
+/** Turns `not-found` into the result of a call on an absent key, and rethrows any other error. */
+export function ignoreNotFound(error: unknown): undefined {
+  if (!hasCode(error, "not-found")) {
+    throw error;
+  }
+  return undefined;
+}
+
 function impliedBy(code: DndErrorCode): DndErrorOptions {
   if (!Object.hasOwn(HTTP_STATUS_BY_CODE, code)) {
     return {};

@@ -2,8 +2,8 @@
  * What several packages of dnd must agree on: the interfaces `KeyValue` and `AdminApi` with the
  * checks of their arguments, the error class, the hash of a key, the value codec with JSON Merge
  * Patch, and the formats of the HTTP API and of exports. Every other package with a part in a
- * request builds on it, from the client to the store. It does no I/O, depends only on `crc-32`, and
- * also runs in browsers.
+ * request builds on it, from the client to the store. It depends only on `crc-32`, and also runs in
+ * browsers.
  *
  * @example
  * ```ts
@@ -109,6 +109,7 @@ export {
   hasCode,
   HTTP_STATUS_BY_CODE,
   type HttpErrorCode,
+  ignoreNotFound,
   invalidArgument,
   isError,
   mapOperations,
@@ -170,9 +171,8 @@ export {
   checkJsonDepth,
   findJsonError,
   hasInexactNumber,
-  MAX_JSON_DEPTH,
+  hasNumber,
   scanJson,
-  stringifyJson,
 } from "./value/json.ts";
 export { classifyText } from "./value/type_guess.ts";
 export {
@@ -202,7 +202,6 @@ export {
   CONTENDED_HEADER,
   DEGRADED_HEADER,
   readEtag,
-  type WireEncoding,
   type WireGrants,
   type WireDeleteProgress,
   type WireItem,

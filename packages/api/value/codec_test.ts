@@ -1,13 +1,7 @@
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
-import {
-  decodeValue,
-  encodePatch,
-  encodeValue,
-  hasInexactNumber,
-  isTextType,
-  MAX_JSON_DEPTH,
-} from "../mod.ts";
+import { decodeValue, encodePatch, encodeValue, hasInexactNumber, isTextType } from "../mod.ts";
+import { MAX_JSON_DEPTH } from "./json.ts";
 
 const STRING_WITH_BRACKETS = JSON.stringify('"[[');
 const DEEPEST_JSON = "[".repeat(MAX_JSON_DEPTH) + STRING_WITH_BRACKETS + "]".repeat(MAX_JSON_DEPTH);

@@ -79,7 +79,8 @@ export function hasInexactNumber(text: string): boolean {
   return hasNumber(text, (literal) => !isExact(literal));
 }
 
-function hasNumber(text: string, matches: (literal: string) => boolean): boolean {
+/** Whether valid JSON text has a number whose source text matches. */
+export function hasNumber(text: string, matches: (literal: string) => boolean): boolean {
   let isFound = false;
   scanJson(text, (start, end) => {
     const first = text.charAt(start);

@@ -1,7 +1,7 @@
 // Lists, watches and batches embed stored JSON in their own. Parsing and serializing it would
 // respell its numbers: `1.10` as `1.1`, and `2.0`, which Python reads as a float, as `2`. Such a
 // value is inserted as text instead. `JSON.rawJSON()` accepts no object or array.
-import { scanJson } from "@dnd/api";
+import { hasNumber } from "@dnd/api";
 
 /** Valid JSON text that {@linkcode stringifyWithValue} inserts as it is. */
 export class RawJson {
@@ -24,13 +24,5 @@ export function stringifyWithValue(fields: object): string {
 
 /** Whether parsing and serializing this valid JSON text would round or respell a number. */
 export function changesNumber(text: string): boolean {
-  let found = false;
-  scanJson(text, (start, end) => {
-    const first = text.charAt(start);
-    if (!found && (first === "-" || (first >= "0" && first <= "9"))) {
-      const literal = text.slice(start, end);
-      found = String(Number(literal)) !== literal;
-    }
-  });
-  return found;
+  return hasNumber(text, (literal) => String(Number(literal)) !== literal);
 }
