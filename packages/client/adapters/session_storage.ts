@@ -180,11 +180,10 @@ export class SessionStorage {
       r: this.#consistency,
     });
 
-    const sessions = [];
-    for await (const { key, value } of items) {
-      sessions.push({ ...value, id: key.slice(this.#prefix.length) });
-    }
-    return sessions;
+    return Array.fromAsync(items, ({ key, value }) => ({
+      ...value,
+      id: key.slice(this.#prefix.length),
+    }));
   }
 
   async count(): Promise<number> {

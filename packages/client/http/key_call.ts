@@ -74,19 +74,14 @@ type Options = ReadOptions & PutOptions & Preconditions & { timeoutMs: number };
 /** Reads a key. If that is absent, the call may also fail with `not-found`. */
 export function getCall<T>(key: string, options: Options): KeyCall<ItemWithValue<T> | undefined> {
   const { raw, w, ttlMs } = options;
-  const toOperation = (): WireOperation => ({ op: "get", key, raw: true });
-  const decodeResult = (result: WireResult) =>
-    result.code === undefined ? decodeRawResult<T>(result, { key, raw }) : undefined;
-  if (isUnsafeInPath(key)) {
-    return operationCall(toOperation(), options, decodeResult);
-  }
 
   return routeCall("get", key, options, {
     decodeResponse: (response) => decodeEntry<T>(response, { key, raw }),
     // The route rejects the options of a write, which a batch would ignore.
     isShareable: w === undefined && ttlMs === undefined,
-    toOperation,
-    decodeResult,
+    toOperation: () => ({ op: "get", key, raw: true }),
+    decodeResult: (result) =>
+      result.code === undefined ? decodeRawResult<T>(result, { key, raw }) : undefined,
   });
 }
 
@@ -97,11 +92,6 @@ export function putCall(key: string, value: unknown, options: Options): KeyCall<
   const toOperation = (): WireOperation => {
     return { op: "put", key, ttl, ifMatch, ifNoneMatch, contentType, ...bytesToText(bytes) };
   };
-
-  // PUT interprets the form media type as JSON, whereas a batch stores it verbatim.
-  if (isUnsafeInPath(key) || isFormType(contentType)) {
-    return operationCall(toOperation(), options, (result) => result);
-  }
 
   return routeCall("put", key, options, {
     body: { bytes, contentType },
@@ -115,15 +105,11 @@ export function putCall(key: string, value: unknown, options: Options): KeyCall<
 export function deleteCall(key: string, options: Options): KeyCall<WireWriteResult> {
   const { ifMatch, ifNoneMatch } = options;
   const ttl = formatTtl(options);
-  const toOperation = (): WireOperation => ({ op: "delete", key, ttl, ifMatch, ifNoneMatch });
-  if (isUnsafeInPath(key)) {
-    return operationCall(toOperation(), options, (result) => result);
-  }
 
   return routeCall("delete", key, options, {
     decodeResponse: parseWriteHeaders,
     isShareable: hasBatchableOptions(options) && ttl === undefined,
-    toOperation,
+    toOperation: () => ({ op: "delete", key, ttl, ifMatch, ifNoneMatch }),
     decodeResult: (result) => result,
   });
 }
@@ -135,17 +121,13 @@ export function incrementCall(
   const { by, min, max, ttlMs, ifMatch, ifNoneMatch } = options;
   const fields = { op: "increment", key, by, min, max, ttlMs, ifMatch, ifNoneMatch } as const;
   const operation = encodeOperation(fields);
-  const decodeResult = (result: WireResult) => decodeUpdateResult<number>(result);
-  if (isUnsafeInPath(key)) {
-    return operationCall(operation, options, decodeResult);
-  }
 
   return routeCall("increment", key, options, {
     query: { by, min, max },
     decodeResponse: (response) => decodeUpdateResponse(response),
     isShareable: hasBatchableOptions(options),
     toOperation: () => operation,
-    decodeResult,
+    decodeResult: (result) => decodeUpdateResult(result),
   });
 }
 
@@ -156,19 +138,14 @@ export function patchCall<T>(
   options: PatchOptions & Options,
 ): KeyCall<UpdateResult<T>> {
   const { raw, ttlMs, ifMatch, ifNoneMatch } = options;
-  const toOperation = () =>
-    encodeOperation({ op: "patch", key, value: patch, ttlMs, ifMatch, ifNoneMatch });
-  const decodeResult = (result: WireResult) => decodeUpdateResult<T>(result, { raw });
-  if (isUnsafeInPath(key)) {
-    return { ...operationCall(toOperation(), options, decodeResult), isShareable: false };
-  }
 
   return routeCall("patch", key, options, {
     body: { bytes: encodePatch(patch), contentType: "application/merge-patch+json" },
     decodeResponse: (response) => decodeUpdateResponse<T>(response, { raw }),
     isShareable: false,
-    toOperation,
-    decodeResult,
+    toOperation: () =>
+      encodeOperation({ op: "patch", key, value: patch, ttlMs, ifMatch, ifNoneMatch }),
+    decodeResult: (result) => decodeUpdateResult<T>(result, { raw }),
   });
 }
 
@@ -188,7 +165,7 @@ export function operationCall<T>(
   });
 }
 
-/** Describes a call whose own request goes to the route of its operation. */
+/** Describes a call whose own request goes to the route of its operation, if that can carry it. */
 function routeCall<T>(
   op: OperationWith<{ route: object }>,
   key: string,
@@ -201,6 +178,11 @@ function routeCall<T>(
 ): KeyCall<T> {
   const { ifMatch, ifNoneMatch } = options;
   const { body, decodeResponse, isShareable, toOperation, decodeResult } = parts;
+  // PUT interprets the form media type as JSON, whereas a batch stores it verbatim.
+  if (isUnsafeInPath(key) || (body !== undefined && isFormType(body.contentType))) {
+    return { ...operationCall(toOperation(), options, decodeResult), isShareable: op !== "patch" };
+  }
+
   const [method, prefix] = OPERATIONS[op].route;
   const path = keyPath(prefix, key);
   const query = Object.assign(parts.query ?? {}, { ttl: formatTtl(options) });

@@ -2,7 +2,7 @@ import {
   type BatchOperation,
   type BatchOptions,
   type EntriesOptions,
-  hasCode,
+  ignoreNotFound,
   type Item,
   type KeyValue,
   type ListOptions,
@@ -159,11 +159,4 @@ function createMethods(transport: Transport, batcher: AutoBatcher): Omit<KeyValu
     watch: ((options = {}) => watchChanges(transport, options)) as KeyValue["watch"],
   };
   return api;
-}
-
-function ignoreNotFound(error: unknown): undefined {
-  if (!hasCode(error, "not-found")) {
-    throw error;
-  }
-  return undefined;
 }

@@ -21,8 +21,10 @@ export async function listPage<T>(
   options: ListOptions & BulkOptions,
 ): Promise<Page<T>> {
   const { prefix, limit, cursor, values, raw, delimiter, watch, signal, timeoutMs } = options;
-  const { r = transport.defaultLevel } = options;
+  const { start, end, reverse, r = transport.defaultLevel } = options;
   checkPrefix(prefix);
+  checkPrefix(start, "start");
+  checkPrefix(end, "end");
   checkLevel(r);
   const timeout = nodeTimeout(timeoutMs ?? transport.defaultTimeoutMs);
 
@@ -33,7 +35,9 @@ export async function listPage<T>(
     isCheap: values !== true,
     path: withQuery("/kv", {
       prefix,
-      ...rangeQuery(options),
+      start,
+      end,
+      reverse,
       limit,
       cursor,
       values,
@@ -49,12 +53,6 @@ export async function listPage<T>(
   });
 
   return decodePage<T>(response, options);
-}
-
-function rangeQuery({ start, end, reverse }: ListOptions) {
-  checkPrefix(start, "start");
-  checkPrefix(end, "end");
-  return { start, end, reverse };
 }
 
 /** Fetches the pages of a listing up to its limit, each one only when the consumer asks for it. */

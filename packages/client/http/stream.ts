@@ -62,15 +62,6 @@ export async function* readStream(
   }
 }
 
-/** Like {@linkcode streamBytes}, for a body in UTF-8. */
-export function streamText(
-  transport: Transport,
-  request: ApiRequest,
-  idleTimeoutMs: number,
-): AsyncGenerator<string, void> {
-  return toText(streamBytes(transport, request, idleTimeoutMs));
-}
-
 export async function* toText(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, void> {
   const decoder = new TextDecoder();
   for await (const chunk of chunks) {

@@ -17,7 +17,7 @@ import { Backoff } from "@dnd/async";
 import { decodeObject } from "../decode.ts";
 import { withQuery } from "../paths.ts";
 import { bulkOptions } from "../request.ts";
-import { streamText } from "../stream.ts";
+import { streamBytes, toText } from "../stream.ts";
 import type { Transport } from "../transport.ts";
 
 // An import is sent in chunks, because not every `fetch` can stream a request body and a single
@@ -55,7 +55,7 @@ export async function* exportEntries(
   const verifier = new ExportVerifier();
   let hasTrailer = false;
 
-  const chunks = streamText(transport, request, timeoutMs);
+  const chunks = toText(streamBytes(transport, request, timeoutMs));
   for await (const line of splitLines(chunks)) {
     let entry: ExportLine | undefined;
     try {

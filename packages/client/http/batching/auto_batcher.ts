@@ -8,16 +8,36 @@
 // The requests in flight are limited by a window, and excess calls wait in the client. A call that
 // times out while it waits here is known not to have been applied, whereas one that times out in
 // the queues of a node has an unknown outcome.
-import { type ConsistencyLevel, DndError, isReadOnly, MAX_VALUE_BYTES_HEADER } from "@dnd/api";
+import { DndError, MAX_VALUE_BYTES_HEADER } from "@dnd/api";
 import { InFlightMap, performance, setImmediate } from "@dnd/async";
 import { allowsMinority, isLevelOne } from "../consistency.ts";
 import { Call } from "../failover/call.ts";
 import { isTransient } from "../failover/decide.ts";
-import type { Routing } from "../failover/node_selector.ts";
 import type { KeyCall } from "../key_call.ts";
 import { reportIfDegraded, sendKeyCalls } from "../key_request.ts";
 import { TimeLimit } from "../time_limit.ts";
 import type { Transport } from "../transport.ts";
+
+import {
+  type Access,
+  accessByKey,
+  combine,
+  mayOverlap,
+  type OrderedRequest,
+  type Place,
+} from "./key_order.ts";
+import {
+  addWeight,
+  type Batch,
+  isWorthSending,
+  type KeyQueue,
+  MAX_WINDOW_WEIGHT,
+  mayJoin,
+  type QueuedCall,
+  REQUEST_WEIGHT,
+  weightOf,
+  type Window,
+} from "./queued_call.ts";
 
 /** A larger call would delay the others while it is uploaded, and gains little from a batch. */
 const MAX_CALL_BYTES = 16 * 1024;
@@ -26,103 +46,10 @@ const MAX_CALL_BYTES = 16 * 1024;
 const MAX_RESULT_BYTES = 64 * 1024;
 const BATCH_HEADERS = { [MAX_VALUE_BYTES_HEADER]: String(MAX_RESULT_BYTES) };
 
-/** A node treats a batch within these limits as a small request. */
-const MAX_BATCH_CALLS = 250;
-const MAX_BATCH_BYTES = 128 * 1024;
-
-// A window is measured in units of weight. A call weighs one unit, and another for this many bytes.
-// A full window of 4 MiB crosses a link of 5 Mbit/s within the default timeout.
-const BYTES_PER_UNIT = 4 * 1024;
-const REQUEST_WEIGHT = 3;
-const MAX_WINDOW_WEIGHT = 1_000;
-
-/**
- * A write that has waited for its turn is sent only if this share of its timeout is left. With
- * less, it would probably time out in flight, with the outcome `unknown` instead of `not-applied`.
- */
-const MIN_REMAINING_SHARE = 0.2;
-
-/**
- * Calls share a batch only if their remaining times differ by less than this factor, because the
- * whole batch gets the timeout of its most urgent call.
- */
-const MAX_TIMEOUT_RATIO = 1.2;
-
 interface BatcherOptions {
   /** If false, each call is a request of its own, and does not wait for others on its key. */
   autoBatch: boolean;
   isBounded: boolean;
-}
-
-/** The calls on one key, in order. */
-type KeyQueue = Set<QueuedCall | Place>;
-
-/**
- * What a request does with a key. Requests with the same access overlap, unless that is `write`.
- * Transactions that only add to a busy key must reach a node together to share a round, and bulk
- * loads rely on having several batches in flight.
- */
-type Access = "read" | "write" | "increment" | "batch";
-
-/** The place of a transaction or an explicit batch in the queue of one of its keys. */
-interface Place {
-  access: Access;
-  /** Is called when no earlier call on the key is in the way, and may be called again. */
-  onTurn: () => void;
-}
-
-/** A transaction or an explicit batch. */
-interface OrderedRequest {
-  kind: "transaction" | "batch";
-  operations: readonly { op: string; key: string }[];
-  limit: TimeLimit;
-}
-
-/**
- * Limits the requests in flight. Reads and writes have separate windows for each consistency level.
- * A hung replica therefore blocks only the calls that wait for it. Large calls have their own
- * windows too.
- */
-interface Window {
-  name: string;
-  /** Identifies the consistency level. The calls of one group may share a batch. */
-  group: string;
-  /** The consistency level of its batches. Undefined for the node's default. */
-  level: ConsistencyLevel | undefined;
-  /** The weight of the requests in flight, by the URL to which they were first sent. */
-  weights: Map<string, number>;
-  /**
-   * The queues that wait for room, the oldest first, each with the call that did not fit. They are
-   * kept by the URL that was full, so that a slow node holds up no call for another.
-   */
-  blocked: Map<string, Map<KeyQueue, QueuedCall>>;
-}
-
-interface QueuedCall {
-  call: Call<KeyCall>;
-  queue: KeyQueue;
-  window: Window;
-  weight: number;
-  routing: Routing | undefined;
-  /** Whether the call needs a request of its own. */
-  isAlone: boolean;
-  /** Whether the call is a write that has waited directly behind reads. */
-  hasAwaitedReads: boolean;
-  /** Undefined until the call is sent. */
-  batch: Batch | undefined;
-  /** Sends a batch in the asynchronous context of this call, for the sake of a custom `fetch`. */
-  lead: (batch: Batch) => void;
-}
-
-/** Calls that share a request. */
-interface Batch {
-  url: string;
-  members: [QueuedCall, ...QueuedCall[]];
-  bytes: number;
-  /** Whether a node has refused it as a whole, which one invalid or forbidden call can cause. */
-  isRefused: boolean;
-  /** Resolves when all members have settled. */
-  ended?: Promise<void>;
 }
 
 /** Sends the calls on single keys, in as few requests as their order and their options allow. */
@@ -406,30 +333,6 @@ export class AutoBatcher {
   }
 }
 
-function accessByKey({ kind, operations }: OrderedRequest): Map<string, Access> {
-  const accesses = new Map<string, Access>();
-  for (const operation of operations) {
-    const { op, key } = operation;
-    const earlier = accesses.get(key);
-    if (isReadOnly(operation)) {
-      accesses.set(key, earlier === "batch" ? earlier : combine(earlier, "read"));
-    } else if (kind === "batch") {
-      accesses.set(key, "batch");
-    } else {
-      accesses.set(key, combine(earlier, op === "increment" ? op : "write"));
-    }
-  }
-  return accesses;
-}
-
-function combine(earlier: Access | undefined, access: Access): Access {
-  return (earlier ?? access) === access ? access : "write";
-}
-
-function mayOverlap(earlier: Access | undefined, access: Access): boolean {
-  return earlier === undefined || combine(earlier, access) !== "write";
-}
-
 /** If a call has failed only because it shared a batch, returns its size when sent alone. */
 function sizeIfResentAlone({ call, batch }: QueuedCall, error: unknown): number | undefined {
   const isShared = batch !== undefined && batch.members.length > 1;
@@ -441,41 +344,4 @@ function sizeIfResentAlone({ call, batch }: QueuedCall, error: unknown): number 
     return hadNoEffect ? call.description.sizeBytes : undefined;
   }
   return !call.isWrite && error.code === "body-too-large" ? MAX_RESULT_BYTES : undefined;
-}
-
-function weightOf(sizeBytes: number): number {
-  return 1 + Math.floor(sizeBytes / BYTES_PER_UNIT);
-}
-
-function addWeight({ weights }: Window, url: string, weight: number): void {
-  weights.set(url, (weights.get(url) ?? 0) + weight);
-}
-
-function isWorthSending({ call, hasAwaitedReads }: QueuedCall, now: number): boolean {
-  const { limit, isWrite } = call;
-  // On an overloaded key, the next write is always close to the limit. With the same limit after
-  // the reads before it have run, no write would ever be sent.
-  const minShare = hasAwaitedReads ? MIN_REMAINING_SHARE / 2 : MIN_REMAINING_SHARE;
-  const isTooLate = isWrite && limit.endsAt - now < limit.timeoutMs * minShare;
-  return !limit.isOver && !isTooLate;
-}
-
-function mayJoin(
-  { members, bytes }: Batch,
-  next: QueuedCall,
-  { now, followsWrite }: { now: number; followsWrite: boolean },
-): boolean {
-  const [{ call, isAlone, window }] = members;
-  const [first, other] = [call.limit, next.call.limit];
-  const hasRoom = members.length < MAX_BATCH_CALLS && bytes < MAX_BATCH_BYTES;
-  // The batches of one key are sent one at a time. If its backlog were split by age, they would
-  // shrink as the calls get older, and the key might never catch up.
-  const hasSimilarTimeout =
-    areSimilar(first.endsAt - now, other.endsAt - now) ||
-    (followsWrite && areSimilar(first.timeoutMs, other.timeoutMs));
-  return !isAlone && window.group === next.window.group && hasSimilarTimeout && hasRoom;
-}
-
-function areSimilar(aMs: number, bMs: number): boolean {
-  return Math.max(aMs, bMs) < Math.min(aMs, bMs) * MAX_TIMEOUT_RATIO;
 }

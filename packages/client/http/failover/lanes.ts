@@ -3,9 +3,8 @@
 // NFS (RFC 8881, section 2.10.6). The lane's next key thus acknowledges the previous one, and a
 // stored key needs a receipt for each lane instead of one for each update.
 import { idempotencyKeyInLane, MAX_TAG_AGE_MS, type RepeatTag } from "@dnd/api";
-import { uuidv4 } from "uuidv7";
 
-const LANE_ID_DIGITS = 14;
+const LANE_ID_BYTES = 7;
 
 interface Lane {
   id: string;
@@ -21,7 +20,8 @@ export class Lanes {
 
   /** @param timeMs the cluster's time, as an integer */
   acquire(timeMs: number): RepeatTag {
-    const id = this.#takeFree(timeMs) ?? uuidv4().replaceAll("-", "").slice(-LANE_ID_DIGITS);
+    const id =
+      this.#takeFree(timeMs) ?? crypto.getRandomValues(new Uint8Array(LANE_ID_BYTES)).toHex();
     const tag = { idempotencyKey: idempotencyKeyInLane(id, timeMs) };
     this.#busy.set(tag, { id, timeMs });
     return tag;

@@ -10,6 +10,7 @@ import {
 } from "@dnd/api";
 import { performance } from "@dnd/async";
 import { decodeItem, foreignResponseError } from "../decode.ts";
+import { isTransient } from "../failover/decide.ts";
 import { listPage } from "../list.ts";
 import { withQuery } from "../paths.ts";
 import type { ApiRequest } from "../request.ts";
@@ -86,7 +87,7 @@ export async function* watchChanges<T>(
         return;
       }
       // A watch that never connected is probably misconfigured, so it fails instead of retrying.
-      if (!hasConnected || !isTransient(error)) {
+      if (!hasConnected || !(error instanceof DndError) || !isTransient(error)) {
         throw error;
       }
     }
@@ -132,13 +133,6 @@ function watchRequest(
   }
 
   return { action: "watch", method: "GET", isWrite: false, path, headers, signal };
-}
-
-function isTransient(error: unknown): boolean {
-  return (
-    error instanceof DndError &&
-    (error.code === "invalid-response" || error.status === 0 || error.status >= 429)
-  );
 }
 
 /** Returns undefined for a heartbeat, and for event types that a later release may add. */
