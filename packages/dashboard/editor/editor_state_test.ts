@@ -12,7 +12,7 @@ import {
 const HOUR_MS = 3_600_000;
 
 /** An event, which may depend on the state that it meets. */
-type Step = EditorEvent | ((state: EditorState) => EditorEvent);
+type Input = EditorEvent | ((state: EditorState) => EditorEvent);
 
 function item(text: string, version: string, ttlMs?: number): RawItem {
   const value = new TextEncoder().encode(text);
@@ -33,15 +33,19 @@ const confirm = { type: "confirm" } as const;
 const cancel = { type: "cancel" } as const;
 const discard = { type: "discard" } as const;
 
-const edit = (change: Partial<Draft>): Step => ({ type: "edit", change });
+const edit = (change: Partial<Draft>): Input => ({ type: "edit", change });
 const type = (text: string) =>
   edit({ body: { kind: "text", text, layout: { lineEnding: "\n", isCompact: false } } });
-const stored = (item?: RawItem, isDegraded = false): Step => ({ type: "stored", item, isDegraded });
-const conflict = (item?: RawItem): Step => ({ type: "conflict", item });
-const failed = (outcome: WriteOutcome, lacksMajority = false): Step => {
+const stored = (item?: RawItem, isDegraded = false): Input => ({
+  type: "stored",
+  item,
+  isDegraded,
+});
+const conflict = (item?: RawItem): Input => ({ type: "conflict", item });
+const failed = (outcome: WriteOutcome, lacksMajority = false): Input => {
   return { type: "failed", outcome, reason: "Any reason", lacksMajority };
 };
-const observe = (item?: RawItem): Step => {
+const observe = (item?: RawItem): Input => {
   return (state) => {
     const writeCount = state.phase === "loading" ? 0 : state.session.writeCount;
     return { type: "observed", item, writeCount };
@@ -77,7 +81,7 @@ function describeState(state: EditorState): string {
 const SAVING = [type("mine"), save];
 
 // prettier-ignore
-const CASES: [behaviour: string, opened: RawItem | undefined, steps: Step[], expected: string][] = [
+const CASES: [behaviour: string, opened: RawItem | undefined, steps: Input[], expected: string][] = [
   ["follows a key without changes",           OLD, [observe(THEIRS)],                              "[theirs]"],
   ["ignores a degraded, lower version",       THEIRS, [observe({ ...OLD, degraded: true })],       "[theirs]"],
   ["follows a majority to a lower version",   THEIRS, [observe(OLD)],                              "[old]"],

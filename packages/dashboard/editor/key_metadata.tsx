@@ -54,7 +54,7 @@ export function KeyMetadata({ session, diagnostics, dispatch }: KeyMetadataProps
                 <li key={replica.node}>
                   <MemberSwatch memberId={replica.node} />
                   {replica.name} <ReplicaState replica={replica} latestEtag={diagnostics?.etag} />
-                  <TransactionLock replica={replica} />
+                  <TransactionIntent replica={replica} />
                 </li>
               ))}
             </ul>
@@ -65,7 +65,7 @@ export function KeyMetadata({ session, diagnostics, dispatch }: KeyMetadataProps
   );
 }
 
-function TransactionLock({ replica }: { replica: ReplicaVersion }): JSX.Element | null {
+function TransactionIntent({ replica }: { replica: ReplicaVersion }): JSX.Element | null {
   if (replica.transactionLockedAt === undefined) {
     return null;
   }

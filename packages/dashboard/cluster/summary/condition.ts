@@ -1,4 +1,7 @@
 import type { ClusterInfo, Ring } from "@dnd/api";
+import type { IssueCode } from "@dnd/client";
+import { formatNames } from "../../shared/format.ts";
+import { reportersOf } from "../cluster_stats.ts";
 
 export type Severity = "ok" | "warning" | "error";
 
@@ -21,4 +24,18 @@ export interface Condition {
   requests?: string;
   next?: string;
   remedy: string;
+}
+
+/** Returns the condition that it has found, or undefined. */
+export type Check = (state: ClusterState) => Condition | undefined;
+
+/** Creates the check for an issue. `describe` gets the names of the members that report it. */
+export function whenReported(
+  code: IssueCode,
+  describe: (names: string, state: ClusterState) => Condition,
+): Check {
+  return (state) => {
+    const reporters = reportersOf(state.ring, code);
+    return reporters.length === 0 ? undefined : describe(formatNames(reporters), state);
+  };
 }

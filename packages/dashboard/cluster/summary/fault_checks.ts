@@ -3,7 +3,7 @@
 import { formatNames } from "../../shared/format.ts";
 import { isResponding, reportersOf } from "../cluster_stats.ts";
 import { doctorCommand } from "./commands.ts";
-import type { ClusterState, Condition } from "./condition.ts";
+import { type Check, type ClusterState, type Condition, whenReported } from "./condition.ts";
 import { describeNextStep, describeRemedy, describeSince, describeStates } from "./outage.ts";
 
 /** The failure detector takes a member with another key for dead, but a restart would not help. */
@@ -30,18 +30,12 @@ export function checkClusterKeys({ cluster, ring, now }: ClusterState): Conditio
 }
 
 /** A member with another revision of the protocol also looks dead. */
-export function checkBuilds({ ring }: ClusterState): Condition | undefined {
-  if (reportersOf(ring, "incompatible-build").length === 0) {
-    return undefined;
-  }
-
-  return {
-    severity: "warning",
-    headline: "some nodes run an incompatible build",
-    effect: "Nodes with different revisions of the protocol refuse each other.",
-    remedy: "Stop all nodes, and start them with the same release of dnd.",
-  };
-}
+export const checkBuilds: Check = whenReported("incompatible-build", () => ({
+  severity: "warning",
+  headline: "some nodes run an incompatible build",
+  effect: "Nodes with different revisions of the protocol refuse each other.",
+  remedy: "Stop all nodes, and start them with the same release of dnd.",
+}));
 
 export function checkDataLoss({ ring }: ClusterState): Condition | undefined {
   // The report lasts until it is dismissed, and must not hide the cause of a later outage.
@@ -58,19 +52,12 @@ export function checkDataLoss({ ring }: ClusterState): Condition | undefined {
 }
 
 /** A member whose name does not resolve looks dead too. */
-export function checkLookups({ ring }: ClusterState): Condition | undefined {
-  const reporters = reportersOf(ring, "dns-failing");
-  if (reporters.length === 0) {
-    return undefined;
-  }
-
-  return {
-    severity: "warning",
-    headline: `DNS lookups are failing on ${formatNames(reporters)}`,
-    effect: "Members whose names do not resolve appear to be down, but may be running.",
-    remedy: `Repair the name servers that /etc/resolv.conf lists on ${formatNames(reporters)}.`,
-  };
-}
+export const checkLookups: Check = whenReported("dns-failing", (names) => ({
+  severity: "warning",
+  headline: `DNS lookups are failing on ${names}`,
+  effect: "Members whose names do not resolve appear to be down, but may be running.",
+  remedy: `Repair the name servers that /etc/resolv.conf lists on ${names}.`,
+}));
 
 export function checkDownMembers({ cluster, ring, now }: ClusterState): Condition | undefined {
   const down = cluster.members.filter(({ state }) => state !== "alive");
@@ -88,21 +75,14 @@ export function checkDownMembers({ cluster, ring, now }: ClusterState): Conditio
   };
 }
 
-export function checkFullDisks({ ring }: ClusterState): Condition | undefined {
-  const fullMembers = reportersOf(ring, "disk-full");
-  if (fullMembers.length === 0) {
-    return undefined;
-  }
+export const checkFullDisks: Check = whenReported("disk-full", (names) => ({
+  severity: "error",
+  headline: `the disk is full on ${names}`,
+  effect: "A node with a full disk stores no new values.",
+  remedy: "Free disk space or delete keys.",
+}));
 
-  return {
-    severity: "error",
-    headline: `the disk is full on ${formatNames(fullMembers)}`,
-    effect: "A node with a full disk stores no new values.",
-    remedy: "Free disk space or delete keys.",
-  };
-}
-
-/** A node without peers refuses quorum requests if it expects to be part of a cluster. */
+/** Reports a node that has no peers, and refuses quorum requests because it expects some. */
 export function checkJoin({ cluster, ring }: ClusterState): Condition | undefined {
   if (cluster.members.length > 1 || ring.partitionsWithoutQuorum === 0) {
     return undefined;
@@ -130,36 +110,20 @@ export function checkStalledMembers({ cluster }: ClusterState): Condition | unde
 }
 
 /** Comes before overload, because requests pile up behind a slow disk. */
-export function checkSlowDisks({ ring }: ClusterState): Condition | undefined {
-  const slowMembers = reportersOf(ring, "slow-disk");
-  if (slowMembers.length === 0) {
-    return undefined;
-  }
+export const checkSlowDisks: Check = whenReported("slow-disk", (names) => ({
+  severity: "warning",
+  headline: `the disk is slow on ${names}`,
+  effect: "A member with a slow disk cannot stand in for one that fails.",
+  remedy: "Stop no other member. Check the disk's latency and its I/O limit, or replace it.",
+}));
 
-  return {
-    severity: "warning",
-    headline: `the disk is slow on ${formatNames(slowMembers)}`,
-    effect: "A member with a slow disk cannot stand in for one that fails.",
-    remedy: "Stop no other member. Check the disk's latency and its I/O limit, or replace it.",
-  };
-}
-
-export function checkOverload({ ring }: ClusterState): Condition | undefined {
-  const overloaded = reportersOf(ring, "overloaded");
-  if (overloaded.length === 0) {
-    return undefined;
-  }
-
-  return {
-    severity: "warning",
-    headline: `${formatNames(overloaded)} cannot keep up with the requests`,
-    requests:
-      ring.partitionsWithoutQuorum > 0
-        ? undefined
-        : "Requests wait, and may time out or be refused.",
-    remedy: "Find the source with `dnd top`. Then send less, or add CPU or nodes.",
-  };
-}
+export const checkOverload: Check = whenReported("overloaded", (names, { ring }) => ({
+  severity: "warning",
+  headline: `${names} cannot keep up with the requests`,
+  requests:
+    ring.partitionsWithoutQuorum > 0 ? undefined : "Requests wait, and may time out or be refused.",
+  remedy: "Find the source with `dnd top`. Then send less, or add CPU or nodes.",
+}));
 
 export function checkFailingLinks({ cluster, ring }: ClusterState): Condition | undefined {
   const links = ring.members.flatMap(({ id, issues }) =>
@@ -210,15 +174,8 @@ export function checkUnreachablePeers({ cluster, ring }: ClusterState): Conditio
   };
 }
 
-export function checkStalledTransfers({ ring }: ClusterState): Condition | undefined {
-  const stalled = reportersOf(ring, "transfer-stalled");
-  if (stalled.length === 0) {
-    return undefined;
-  }
-
-  return {
-    severity: "warning",
-    headline: `rebalancing has stalled on ${formatNames(stalled)}`,
-    remedy: "Remove the cause that the issues below name. The transfer then resumes by itself.",
-  };
-}
+export const checkStalledTransfers: Check = whenReported("transfer-stalled", (names) => ({
+  severity: "warning",
+  headline: `rebalancing has stalled on ${names}`,
+  remedy: "Remove the cause that the issues below name. The transfer then resumes by itself.",
+}));

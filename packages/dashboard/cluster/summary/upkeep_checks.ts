@@ -10,7 +10,7 @@ import {
   reportersOf,
 } from "../cluster_stats.ts";
 import { forgetArgument, joinCommand } from "./commands.ts";
-import type { ClusterState, Condition } from "./condition.ts";
+import { type Check, type ClusterState, type Condition, whenReported } from "./condition.ts";
 import { describeSuccession } from "./outage.ts";
 
 /** Advice on the layout of the cluster, which delays no transfer. */
@@ -46,18 +46,15 @@ export function checkReloads({ ring }: ClusterState): Condition | undefined {
   };
 }
 
-export function checkMemberCount({ cluster, ring }: ClusterState): Condition | undefined {
-  if (reportersOf(ring, "too-few-members").length === 0) {
-    return undefined;
-  }
-
-  return {
+export const checkMemberCount: Check = whenReported(
+  "too-few-members",
+  (_names, { cluster, ring }) => ({
     severity: "warning",
     headline: `it has too few members for ${ring.replicas} replicas`,
     effect: `Each key has only ${ring.members.length} replicas.`,
     remedy: `Add a node with \`${joinCommand(cluster)}\`.`,
-  };
-}
+  }),
+);
 
 export function checkPurgeHorizon({ cluster, ring }: ClusterState): Condition | undefined {
   const issues = ring.members.flatMap((member) => member.issues);
