@@ -1,5 +1,5 @@
 // The members and the health of the cluster, as this node sees them.
-import type { Health } from "@dnd/api";
+import type { Health, IssueCode } from "@dnd/api";
 import { Gauge, type Registry } from "prom-client";
 import type { Core } from "../core/core.ts";
 import { createSampler } from "../core/sampler.ts";
@@ -11,23 +11,22 @@ export function registerMemberMetrics(
   registry: Registry,
   { gossip, keyCheck, replicator }: Core,
 ): void {
-  new Gauge({
+  registerGauge(registry, {
     name: "dnd_members",
     help: "Number of cluster members by state, as seen by this node",
-    labelNames: ["state"],
-    registers: [registry],
-    collect() {
-      this.reset();
-      for (const { id, state } of gossip.members()) {
-        this.inc({ state: keyCheck.differs(id) ? "key mismatch" : state });
-      }
-    },
+    label: "state",
+    read: () =>
+      gossip.members().map(({ id, state }) => [keyCheck.differs(id) ? "key mismatch" : state, 1]),
   });
 
   const livePeers = () =>
     gossip.members().filter(({ self, state }) => !self && state !== "dead" && state !== "stopped");
 
   const sampleIssues = createSampler(() => replicator.status.issues());
+  const hasIssue = async (wanted: IssueCode) => {
+    const issues = await sampleIssues();
+    return issues && Number(issues.some(({ code }) => code === wanted));
+  };
   registerGauge(registry, {
     name: "dnd_peers_unreachable",
     help: "Number of peers that are not down according to gossip, but to which RPCs or writes fail",
@@ -44,19 +43,18 @@ export function registerMemberMetrics(
   registerGauge(registry, {
     name: "dnd_data_loss",
     help: "1 while this node reports that some partitions lost every in-sync replica, else 0",
-    async read() {
-      const issues = await sampleIssues();
-      return issues && Number(issues.some(({ code }) => code === "data-loss"));
-    },
+    read: () => hasIssue("data-loss"),
   });
 
   registerGauge(registry, {
     name: "dnd_shared_host",
     help: "1 while this node's host has a majority of the replicas of some partition, else 0",
-    async read() {
-      const issues = await sampleIssues();
-      return issues && Number(issues.some(({ code }) => code === "shared-host"));
-    },
+    read: () => hasIssue("shared-host"),
+  });
+  registerGauge(registry, {
+    name: "dnd_transfer_stalled",
+    help: "Whether this node's transfer of partitions has stopped advancing (1) or not (0)",
+    read: () => hasIssue("transfer-stalled"),
   });
 
   new Gauge({
@@ -93,19 +91,13 @@ export function registerHealthMetrics(registry: Registry, { replicator }: Core):
   // members on each scrape would take a number of RPCs that is quadratic in the cluster's size.
   const sampleStatus = createSampler(async () => replicator.status.reportedHealth());
 
-  new Gauge({
+  registerGauge(registry, {
     name: "dnd_cluster_health",
     help: "1 for the cluster's current state (healthy, degraded or unavailable), 0 for the others",
-    labelNames: ["state"],
-    registers: [registry],
-    async collect() {
+    label: "state",
+    async read() {
       const status = await sampleStatus();
-      this.reset();
-      if (status !== undefined) {
-        for (const state of HEALTH_STATES) {
-          this.set({ state }, Number(state === status.health));
-        }
-      }
+      return status ? HEALTH_STATES.map((state) => [state, Number(state === status.health)]) : [];
     },
   });
   registerGauge(registry, {

@@ -3,27 +3,41 @@ import { Counter, type CounterConfiguration, Gauge, type Registry } from "prom-c
 
 export const LATENCY_BUCKETS_SECONDS = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10];
 
-interface GaugeDefinition {
+/** A value, undefined to omit the series, or a value for each text of the metric's label. */
+type Reading = number | undefined | Iterable<readonly [label: string, value: number]>;
+
+interface Definition {
   name: string;
   help: string;
-  /** Returns the current value, or undefined to omit the series. Called on every scrape. */
-  read: () => number | undefined | Promise<number | undefined>;
+  label?: string;
+  /** Called on every scrape. */
+  read: () => Reading | Promise<Reading>;
 }
 
-export function registerGauge(registry: Registry, { name, help, read }: GaugeDefinition): void {
-  new Gauge({
-    name,
-    help,
-    registers: [registry],
-    async collect() {
-      const value = await read();
-      if (value === undefined) {
-        this.remove();
-      } else {
-        this.set(value);
+export function registerGauge(registry: Registry, definition: Definition): void {
+  new Gauge(toConfiguration(registry, definition));
+}
+
+/** Registers a counter whose totals are kept elsewhere. */
+export function registerTotal(registry: Registry, definition: Definition): void {
+  new Counter(toConfiguration(registry, definition));
+}
+
+function toConfiguration(registry: Registry, { name, help, label = "", read }: Definition) {
+  async function collect(this: Pick<Gauge, "reset" | "remove" | "inc">): Promise<void> {
+    const reading = await read();
+    this.reset();
+    if (reading === undefined) {
+      this.remove();
+    } else if (typeof reading === "number") {
+      this.inc(reading);
+    } else {
+      for (const [text, value] of reading) {
+        this.inc({ [label]: text }, value);
       }
-    },
-  });
+    }
+  }
+  return { name, help, labelNames: label === "" ? [] : [label], registers: [registry], collect };
 }
 
 /**

@@ -1,8 +1,8 @@
 // The state of this node and of its store.
-import { Counter, Histogram, type Registry } from "prom-client";
+import { Histogram, type Registry } from "prom-client";
 import type { Core } from "../core/core.ts";
 import { createSampler } from "../core/sampler.ts";
-import { LATENCY_BUCKETS_SECONDS, registerGauge } from "./instruments.ts";
+import { LATENCY_BUCKETS_SECONDS, registerGauge, registerTotal } from "./instruments.ts";
 
 export function registerNodeMetrics(
   registry: Registry,
@@ -16,40 +16,24 @@ export function registerNodeMetrics(
     read: async () => Number((await sampleReadiness())?.ready === true),
   });
 
-  new Counter({
+  registerTotal(registry, {
     name: "dnd_background_failures_total",
     help: "Number of failed runs of background tasks",
-    labelNames: ["task"],
-    registers: [registry],
-    collect() {
-      this.reset();
-      for (const [task, count] of core.failures.totals) {
-        this.inc({ task }, count);
-      }
-    },
+    label: "task",
+    read: () => core.failures.totals,
   });
 
-  new Counter({
+  registerTotal(registry, {
     name: "dnd_limit_refusals_total",
     help: "Number of requests, operations and connections of clients that a limit has refused",
-    labelNames: ["limit"],
-    registers: [registry],
-    collect() {
-      this.reset();
-      for (const [limit, count] of core.failures.refusalTotals) {
-        this.inc({ limit }, count);
-      }
-    },
+    label: "limit",
+    read: () => core.failures.refusalTotals,
   });
 
-  new Counter({
+  registerTotal(registry, {
     name: "dnd_log_lines_dropped_total",
     help: "Number of log lines that were dropped because their destination was stalled or failing",
-    registers: [registry],
-    collect() {
-      this.reset();
-      this.inc(droppedLogLines());
-    },
+    read: droppedLogLines,
   });
 
   registerStoreMetrics(registry, core);
@@ -82,25 +66,16 @@ function registerCacheMetrics(registry: Registry, { map: { cache }, replicator }
     },
   });
 
-  new Counter({
+  registerTotal(registry, {
     name: "dnd_cache_reads_total",
     help: "Number of reads of single keys that the cache has answered (hit), or the disk (miss)",
-    labelNames: ["result"],
-    registers: [registry],
-    collect() {
-      this.reset();
-      this.inc({ result: "hit" }, cache.hits);
-      this.inc({ result: "miss" }, cache.misses);
-    },
+    label: "result",
+    read: () => Object.entries({ hit: cache.hits, miss: cache.misses }),
   });
-  new Counter({
+  registerTotal(registry, {
     name: "dnd_cache_large_misses_total",
     help: "Number of misses for values above 16 KiB, which are never cached",
-    registers: [registry],
-    collect() {
-      this.reset();
-      this.inc(cache.largeMisses);
-    },
+    read: () => cache.largeMisses,
   });
 }
 
@@ -130,14 +105,10 @@ function registerStoreMetrics(registry: Registry, core: Core): void {
     help: "1 while requests keep arriving faster than this node can serve them, else 0",
     read: () => Number(core.activity.overload.isOverloaded),
   });
-  new Counter({
+  registerTotal(registry, {
     name: "dnd_backlog_seconds_total",
     help: "Time in which requests were shed or queued for over 1 s, or a Redis client stayed ahead of this node",
-    registers: [registry],
-    collect() {
-      this.reset();
-      this.inc(core.activity.overload.backlogMs / 1000);
-    },
+    read: () => core.activity.overload.backlogMs / 1000,
   });
   registerGauge(registry, {
     name: "dnd_slow_disk",
@@ -160,14 +131,10 @@ function registerStoreMetrics(registry: Registry, core: Core): void {
     read: createSampler(() => map.disk.availableBytes()),
   });
 
-  new Counter({
+  registerTotal(registry, {
     name: "dnd_store_corruptions_total",
     help: "Number of times that the store has found and dropped corrupted data",
-    registers: [registry],
-    collect() {
-      this.reset();
-      this.inc(core.corruptionCount());
-    },
+    read: () => core.corruptionCount(),
   });
 
   const commitDuration = new Histogram({

@@ -2,7 +2,8 @@
 // response cannot tell: a batch succeeds although its operations fail, and a Redis error may be the
 // client's own mistake.
 import { type DndErrorCode, HTTP_STATUS_BY_CODE, type ImportResult } from "@dnd/api";
-import { Counter, type Registry } from "prom-client";
+import type { Registry } from "prom-client";
+import { registerTotal } from "./instruments.ts";
 import { isServerFailure } from "./traffic_history.ts";
 
 /** The totals of one API. Plain numbers spare each request prom-client's lookup of its labels. */
@@ -28,30 +29,19 @@ export function registerOperationMetrics(registry: Registry): OperationMetrics {
     redis: new OperationCounts(),
     embedded: new OperationCounts(),
   };
-  const register = (field: "total" | "failed", name: string, help: string) =>
-    new Counter({
-      name,
-      help,
-      labelNames: ["api"],
-      registers: [registry],
-      collect() {
-        this.reset();
-        for (const [api, counts] of Object.entries(countsByApi)) {
-          this.inc({ api }, counts[field]);
-        }
-      },
-    });
-
-  register(
-    "total",
-    "dnd_client_operations_total",
-    "Number of operations of clients, including each one in a batch",
-  );
-  register(
-    "failed",
-    "dnd_client_operation_failures_total",
-    "Number of operations of clients that failed through no mistake of the client",
-  );
+  const apis = Object.entries(countsByApi);
+  registerTotal(registry, {
+    name: "dnd_client_operations_total",
+    help: "Number of operations of clients, including each one in a batch",
+    label: "api",
+    read: () => apis.map(([api, { total }]) => [api, total]),
+  });
+  registerTotal(registry, {
+    name: "dnd_client_operation_failures_total",
+    help: "Number of operations of clients that failed through no mistake of the client",
+    label: "api",
+    read: () => apis.map(([api, { failed }]) => [api, failed]),
+  });
   return countsByApi;
 }
 

@@ -2,7 +2,12 @@
 import { REJECTION_REASONS } from "@dnd/replication";
 import { Counter, Histogram, type Registry } from "prom-client";
 import type { Core } from "../core/core.ts";
-import { LATENCY_BUCKETS_SECONDS, registerGauge, registerLabelledCounter } from "./instruments.ts";
+import {
+  LATENCY_BUCKETS_SECONDS,
+  registerGauge,
+  registerLabelledCounter,
+  registerTotal,
+} from "./instruments.ts";
 
 export function registerReplicationMetrics(registry: Registry, core: Core): void {
   registerRpcMetrics(registry, core);
@@ -55,21 +60,13 @@ function registerRpcMetrics(registry: Registry, { replicator }: Core): void {
 }
 
 function registerQuorumMetrics(registry: Registry, { replicator }: Core): void {
-  new Counter({
+  registerTotal(registry, {
     name: "dnd_coordinated_operations_total",
     help:
       "Number of operations on single keys that this node has coordinated, with the label " +
       "coordinator set to replica, or to non-replica if the key is stored elsewhere",
-    labelNames: ["coordinator"],
-    registers: [registry],
-    collect() {
-      this.reset();
-      for (const [coordinator, count] of Object.entries(
-        replicator.coordinator.stats.operationCounts,
-      )) {
-        this.inc({ coordinator }, count);
-      }
-    },
+    label: "coordinator",
+    read: () => Object.entries(replicator.coordinator.stats.operationCounts),
   });
 
   const repeats = new Counter({

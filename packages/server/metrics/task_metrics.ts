@@ -2,7 +2,6 @@
 import type { TaskProgress } from "@dnd/api";
 import { Gauge, type Registry } from "prom-client";
 import type { Core } from "../core/core.ts";
-import { createSampler } from "../core/sampler.ts";
 import { registerGauge } from "./instruments.ts";
 
 const TASK_GAUGES = [
@@ -25,23 +24,18 @@ const TASK_GAUGES = [
 
 export function registerTaskMetrics(
   registry: Registry,
-  { pacer, tasks, replicator, lastBackupAt, settings, name: nodeName }: Core,
+  { pacer, tasks, lastBackupAt, settings, name: nodeName }: Core,
 ): void {
   for (const { name, help, read } of TASK_GAUGES) {
-    new Gauge({
+    registerGauge(registry, {
       name,
       help,
-      labelNames: ["kind"],
-      registers: [registry],
-      collect() {
-        this.reset();
-        for (const task of tasks.progress) {
+      label: "kind",
+      read: () =>
+        tasks.progress.flatMap((task) => {
           const value = read(task);
-          if (value !== undefined) {
-            this.set({ kind: task.kind }, value);
-          }
-        }
-      },
+          return value === undefined ? [] : [[task.kind, value] as const];
+        }),
     });
   }
 
@@ -65,13 +59,5 @@ export function registerTaskMetrics(
     name: "dnd_pacer_share_ratio",
     help: "Fraction of the time that background work may take; below 1 after slow requests",
     read: () => pacer.share,
-  });
-  registerGauge(registry, {
-    name: "dnd_transfer_stalled",
-    help: "Whether this node's transfer of partitions has stopped advancing (1) or not (0)",
-    read: createSampler(async () => {
-      const issues = await replicator.status.issues();
-      return Number(issues.some(({ code }) => code === "transfer-stalled"));
-    }),
   });
 }

@@ -1,4 +1,4 @@
-// Transactions across keys, and their locks, which have nothing to do with `dnd lock`.
+// Transactions across keys. The names of these metrics call an intent a lock.
 import { Counter, type Registry } from "prom-client";
 import type { Core } from "../core/core.ts";
 import { registerGauge, registerLabelledCounter } from "./instruments.ts";
