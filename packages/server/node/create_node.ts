@@ -14,7 +14,9 @@ import { Metrics } from "../metrics/metrics.ts";
 import { type Logger, type NodeOptions, resolveNodeOptions } from "../options.ts";
 import { RedisApi } from "../redis/redis_api.ts";
 import { ChangeLog } from "../services/watch/change_log.ts";
+import { CallRecorder } from "./call_recorder.ts";
 import { DndNode } from "./dnd_node.ts";
+import { EmbeddedStore } from "./embedded_store.ts";
 import { findLocalExposure } from "./local_exposure.ts";
 import { Shutdown } from "./shutdown.ts";
 
@@ -103,16 +105,9 @@ async function serve(
   const warn = logger && ((message: string) => logger.warn({}, message));
   const reportDegraded = createDegradedReporter({ onDegraded }, warn);
   const { budget } = limits;
-  const node = new DndNode({
-    core,
-    budget,
-    changes,
-    metrics,
-    http,
-    redis,
-    shutdown,
-    reportDegraded,
-  });
+  const recorder = new CallRecorder(metrics.operations.embedded, core);
+  const store = new EmbeddedStore({ core, budget, changes, recorder, reportDegraded });
+  const node = new DndNode({ core, metrics, http, redis, shutdown, store });
 
   http.serve({
     core,

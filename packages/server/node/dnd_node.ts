@@ -1,27 +1,15 @@
 import type { RequestListener } from "node:http";
 import type * as client from "@dnd/api";
-import {
-  CLUSTER_TIME,
-  DEFAULT_TIMEOUT_MS,
-  type DndError,
-  encodePatch,
-  encodeValue,
-  guardMethods,
-  hasCode,
-  normalizePreconditions,
-} from "@dnd/api";
+import { CLUSTER_TIME, DEFAULT_TIMEOUT_MS, type DndError, guardMethods } from "@dnd/api";
 import { Semaphore } from "@dnd/async";
-import { acquireLock, type LockTarget, runTransact, runUpdate } from "@dnd/locking";
-import { ClientRequest, type Operation, type ResultOf, type WriteAck } from "@dnd/replication";
+import { acquireLock, runTransact, runUpdate } from "@dnd/locking";
 import { Trace } from "../core/activity/trace.ts";
 import type { Core } from "../core/core.ts";
 import { waitUntilReady } from "../core/readiness.ts";
 import type { HttpApi, KoaMiddleware } from "../http/http_api.ts";
 import type { ActiveCalls } from "../limits/active_calls.ts";
-import type { ByteBudget } from "../limits/byte_budget.ts";
 import type { Metrics } from "../metrics/metrics.ts";
 import { hasImportFailed } from "../metrics/operation_metrics.ts";
-import { isServerFailure } from "../metrics/traffic_history.ts";
 import type { RedisApi } from "../redis/redis_api.ts";
 import {
   describeCluster,
@@ -36,44 +24,18 @@ import { describeRing, updateRing } from "../services/admin/ring.ts";
 import { describeTop } from "../services/admin/top.ts";
 import { EMBEDDED_CALLER } from "../services/audit.ts";
 import { exportLines, importLines } from "../services/backup/backup.ts";
-import { runBatch } from "../services/batch.ts";
-import type { OperationResult } from "../services/batch_response.ts";
-import { execute, requestFor, requireCluster, withDeadline } from "../services/execute.ts";
-import { toDecodedItem } from "../services/item.ts";
-import { listPage, scanEntries } from "../services/list.ts";
+import { withDeadline } from "../services/execute.ts";
 import { deletePrefix, finishDelete } from "../services/prefix_delete.ts";
-import { runTransaction } from "../services/transaction.ts";
-import type { ChangeLog } from "../services/watch/change_log.ts";
-import { watchFromPresent } from "../services/watch/initial.ts";
-import { CallRecorder } from "./call_recorder.ts";
-import {
-  toBatchResult,
-  toChange,
-  toExpiryProperty,
-  toLeasedOperation,
-  toListedItem,
-  toOperation,
-  toUpdateResult,
-  toWriteResult,
-  withDegraded,
-} from "./client_conversions.ts";
+import type { EmbeddedStore } from "./embedded_store.ts";
 import type { Shutdown } from "./shutdown.ts";
-
-/** The result of an operation, with the request that tells whether it is degraded. */
-interface Answer<T> {
-  result: T;
-  request: ClientRequest;
-}
 
 interface NodeComponents {
   core: Core;
-  budget: ByteBudget;
-  changes: ChangeLog;
   metrics: Metrics;
   http: HttpApi;
   redis: RedisApi;
   shutdown: Shutdown;
-  reportDegraded: (answer: client.DegradedAnswer) => void;
+  store: EmbeddedStore;
 }
 
 /**
@@ -103,79 +65,29 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
   readonly closed: Promise<DndError | undefined>;
 
   readonly #core: Core;
-  readonly #budget: ByteBudget;
-  readonly #changes: ChangeLog;
+  readonly #store: EmbeddedStore;
   readonly #metrics: Metrics;
-  readonly #recorder: CallRecorder;
   readonly #http: HttpApi;
   readonly #shutdown: Shutdown;
   readonly #calls: ActiveCalls;
-  readonly #reportDegraded: NodeComponents["reportDegraded"];
+
   /**
    * Runs reloads one at a time. Otherwise a slow reload could finish last, and restore the
    * credentials that a later one has revoked.
    */
   readonly #reloadQueue = new Semaphore(1);
-  /**
-   * These are not refused during a shutdown, so that an accepted call such as `update()` can take
-   * all its steps.
-   */
-  readonly #steps: LockTarget["store"] & Pick<client.KeyValue, "transaction"> = {
-    entry: async <T>(key: string, options: client.ReadOptions = {}) => {
-      const { result, request } = await this.#execute({ op: "get", key }, options);
-      return result && withDegraded(toDecodedItem<T>(result, { raw: options.raw }), request);
-    },
-    put: async (key, value, options = {}) => {
-      const { result, request } = await this.#write(key, value, options);
-      return withDegraded(toWriteResult(result), request);
-    },
-    delete: async (key, options = {}) => {
-      const { result, request } = await this.#execute(
-        { ...normalizePreconditions(options), op: "delete", key },
-        options,
-      );
-      return withDegraded({ ...toWriteResult(result), existed: result.existed }, request);
-    },
-    transaction: async <T>(
-      operations: readonly client.TransactionOperation[],
-      { w, raw, timeoutMs, signal }: client.TransactionOptions = {},
-    ) => {
-      const trace = new Trace("transaction");
-      const request = new ClientRequest({ timeoutMs, signal, trace });
-      const lease = this.#budget.lease();
-      const parse = (operation: client.TransactionOperation) => toLeasedOperation(operation, lease);
-      const running = runTransaction(this.#core, operations, parse, { w, request }).finally(() =>
-        lease.release(),
-      );
-      const count = operations.length;
-      const results = await this.#recorder.record(running, { signal, trace, count });
-      return results.map((result) => toBatchResult<T>(result, { raw }));
-    },
-  };
 
   static {
     guardMethods(this.prototype);
   }
 
-  constructor({
-    core,
-    budget,
-    changes,
-    metrics,
-    http,
-    redis,
-    shutdown,
-    reportDegraded,
-  }: NodeComponents) {
+  constructor({ core, metrics, http, redis, shutdown, store }: NodeComponents) {
     this.#core = core;
-    this.#budget = budget;
-    this.#changes = changes;
+    this.#store = store;
     this.#metrics = metrics;
-    this.#recorder = new CallRecorder(metrics.operations.embedded, core);
     this.#http = http;
     this.#shutdown = shutdown;
     this.#calls = shutdown.calls;
-    this.#reportDegraded = reportDegraded;
 
     this.id = core.id;
     this.gossipAddress = core.gossip.address;
@@ -193,7 +105,7 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
   }
 
   put(key: string, value: unknown, options: client.PutOptions = {}): Promise<client.WriteResult> {
-    return this.#calls.run(() => this.#steps.put(key, value, options));
+    return this.#calls.run(() => this.#store.put(key, value, options));
   }
 
   async get<T = unknown>(key: string, options?: client.ReadOptions): Promise<T | undefined> {
@@ -205,50 +117,27 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
     key: string,
     options: client.ReadOptions = {},
   ): Promise<client.ItemWithValue<T> | undefined> {
-    return this.#calls.run(() => this.#steps.entry<T>(key, options));
+    return this.#calls.run(() => this.#store.entry<T>(key, options));
   }
 
   delete(key: string, options: client.WriteOptions = {}): Promise<client.DeleteResult> {
-    return this.#calls.run(() => this.#steps.delete(key, options));
+    return this.#calls.run(() => this.#store.delete(key, options));
   }
 
-  async touch(
-    key: string,
-    options: client.TouchOptions = {},
-  ): Promise<client.WriteResult | undefined> {
-    try {
-      const { result } = await this.#calls.run(() =>
-        this.#execute({ ...normalizePreconditions(options), op: "touch", key }, options),
-      );
-      return toWriteResult(result);
-    } catch (error) {
-      if (hasCode(error, "not-found")) {
-        return undefined;
-      }
-      throw error;
-    }
+  touch(key: string, options?: client.TouchOptions): Promise<client.WriteResult | undefined> {
+    return this.#calls.run(() => this.#store.touch(key, options));
   }
 
-  async increment(
-    key: string,
-    options: client.IncrementOptions = {},
-  ): Promise<client.UpdateResult<number>> {
-    const { result } = await this.#calls.run(() =>
-      this.#execute({ ...normalizePreconditions(options), op: "increment", key }, options),
-    );
-    return toUpdateResult(result);
+  increment(key: string, options?: client.IncrementOptions): Promise<client.UpdateResult<number>> {
+    return this.#calls.run(() => this.#store.increment(key, options));
   }
 
-  async patch<T = unknown>(
+  patch<T = unknown>(
     key: string,
     patch: unknown,
-    options: client.PatchOptions = {},
+    options?: client.PatchOptions,
   ): Promise<client.UpdateResult<T>> {
-    const value = encodePatch(patch);
-    const { result } = await this.#calls.run(() =>
-      this.#execute({ ...normalizePreconditions(options), op: "patch", key, value }, options),
-    );
-    return toUpdateResult(result, options);
+    return this.#calls.run(() => this.#store.patch<T>(key, patch, options));
   }
 
   update<T = unknown>(
@@ -256,53 +145,31 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
     fn: client.Updater<T>,
     options: client.UpdateOptions = {},
   ): Promise<client.UpdateResult<T>> {
-    const write = async (value: unknown, writeOptions: client.PutOptions) => {
-      const { result } = await this.#write(key, value, { ...writeOptions, keepTtl: true });
-      return { ...toWriteResult(result), ...toExpiryProperty(result) };
-    };
-
     const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
-    return this.#calls.run(() =>
-      runUpdate({ key, store: this.#steps, write }, fn, { ...options, timeoutMs }),
-    );
+    const target = { key, store: this.#store, write: this.#store.replace.bind(this.#store, key) };
+    return this.#calls.run(() => runUpdate(target, fn, { ...options, timeoutMs }));
   }
 
   lock(key: string, options?: client.LockOptions): Promise<client.Lock> {
     return this.#calls.run(() =>
-      acquireLock({ key, store: this.#steps, closing: this.#calls.closing }, options),
+      acquireLock({ key, store: this.#store, closing: this.#calls.closing }, options),
     );
   }
 
   /** Deletes all keys with a prefix. `timeoutMs` applies to each batch of up to 1,000 keys. */
   deletePrefix(prefix: string, options?: client.DeletePrefixOptions): Promise<number> {
-    const deletion = this.#calls.run(() =>
-      finishDelete(
-        deletePrefix(this.#core, prefix, { ...options, caller: EMBEDDED_CALLER }),
-        options?.onProgress,
-      ),
-    );
-    return this.#recorder.record(deletion, {
-      signal: options?.signal,
-      trace: new Trace("deletePrefix"),
-    });
+    const pages = deletePrefix(this.#core, prefix, { ...options, caller: EMBEDDED_CALLER });
+    const deletion = this.#calls.run(() => finishDelete(pages, options?.onProgress));
+    const trace = new Trace("deletePrefix");
+    return this.#store.recorder.record(deletion, { signal: options?.signal, trace });
   }
 
   list<T = unknown>(
     options: client.ListOptions & { values: true },
   ): Promise<client.Page<T, client.ItemWithValue<T>>>;
   list<T = unknown>(options?: client.ListOptions): Promise<client.Page<T>>;
-  async list<T>(options: client.ListOptions = {}): Promise<client.Page<T>> {
-    const { timeoutMs, signal } = options;
-    const trace = new Trace("list");
-    const request = new ClientRequest({ timeoutMs, signal, trace });
-    const listing = this.#calls.run(() =>
-      listPage(this.#core, this.#changes, { ...options, request }),
-    );
-    const { entries, ...page } = await this.#recorder.record(listing, { signal, trace });
-    this.#reportIf(page.degraded, "list");
-
-    const items = entries.map((entry) => toListedItem<T>(entry, options));
-    return { ...page, items };
+  list<T>(options?: client.ListOptions): Promise<client.Page<T>> {
+    return this.#calls.run(() => this.#store.list<T>(options));
   }
 
   entries<T = unknown>(
@@ -311,36 +178,21 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
   entries<T = unknown>(options?: client.EntriesOptions): AsyncGenerator<client.Item<T>, void>;
   async *entries<T>(options: client.EntriesOptions = {}): AsyncGenerator<client.Item<T>, void> {
     this.#calls.closing.throwIfAborted();
-    const { prefix = "", limit: totalLimit, ...scan } = options;
-    const pages = scanEntries(this.#core, prefix, { ...scan, totalLimit });
-    for await (const { entries, ...mark } of this.#recorder.recordStream(pages, options)) {
-      this.#reportIf(mark.degraded, "list");
-      yield* entries.map((entry) => Object.assign(toListedItem<T>(entry, options), mark));
-    }
+    yield* this.#store.entries<T>(options);
   }
 
-  async batch<T = unknown>(
+  batch<T = unknown>(
     operations: readonly client.BatchOperation[],
     options?: client.BatchOptions,
   ): Promise<client.BatchResult<T>[]> {
-    const trace = new Trace("batch");
-    const running = this.#calls.run(() => this.#runBatch(operations, trace, options));
-    const results = await this.#recorder.record(running, {
-      signal: options?.signal,
-      trace,
-      count: operations.length,
-      countFailures: (all) => all.filter(({ status }) => isServerFailure(status)).length,
-    });
-    results.forEach(({ error }) => error && this.#core.failures.recordIfRefusal(error));
-    operations.forEach(({ op, key }, index) => this.#reportIf(results[index]?.isDegraded, op, key));
-    return results.map((result) => toBatchResult<T>(result));
+    return this.#calls.run(() => this.#store.batch<T>(operations, options));
   }
 
   transaction<T = unknown>(
     operations: readonly client.TransactionOperation[],
     options?: client.TransactionOptions,
   ): Promise<client.BatchResult<T>[]> {
-    return this.#calls.run(() => this.#steps.transaction<T>(operations, options));
+    return this.#calls.run(() => this.#store.transaction<T>(operations, options));
   }
 
   transact<R>(
@@ -348,7 +200,7 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
     options: client.TransactOptions = {},
   ): Promise<R> {
     const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
-    return this.#calls.run(() => runTransact(this.#steps, fn, { ...options, timeoutMs }));
+    return this.#calls.run(() => runTransact(this.#store, fn, { ...options, timeoutMs }));
   }
 
   watch<T = unknown>(
@@ -366,7 +218,7 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
   watch<T>(
     options: client.InitialWatchOptions = {},
   ): AsyncGenerator<client.Change<T> | client.Synced, void> {
-    return this.#recorder.recordStream(this.#watch<T>(options), options);
+    return this.#store.recorder.recordStream(this.#store.watch<T>(options), options);
   }
 
   /**
@@ -420,7 +272,7 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
 
   async *export(options: client.ExportOptions = {}): AsyncGenerator<client.ExportLine, void> {
     this.#calls.closing.throwIfAborted();
-    yield* this.#recorder.recordStream(exportLines(this.#core, options), options);
+    yield* this.#store.recorder.recordStream(exportLines(this.#core, options), options);
   }
 
   /** Stores the lines of an export. `timeoutMs` applies to each batch of up to 500 lines. */
@@ -429,7 +281,7 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
     options?: client.ImportOptions,
   ): Promise<client.ImportResult> {
     const importing = this.#calls.run(() => importLines(this.#core, lines, options));
-    return this.#recorder.record(importing, {
+    return this.#store.recorder.record(importing, {
       signal: options?.signal,
       countFailures: (result) => Number(hasImportFailed(result)),
     });
@@ -497,79 +349,5 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
-  }
-
-  async #execute<T extends Operation>(
-    operation: T,
-    options: client.BatchOptions,
-  ): Promise<Answer<ResultOf<T>>> {
-    const { r, w, timeoutMs, signal } = options;
-    const trace = new Trace(operation.op);
-    // The key has not been validated yet.
-    if (typeof operation.key === "string") {
-      trace.key = operation.key;
-      this.#core.activity.countKey(operation.key, operation.op === "get");
-    }
-
-    const request = new ClientRequest({ timeoutMs, signal, trace });
-    const execution = execute(this.#core, operation, { r, w, request });
-    const result = await this.#recorder.record(execution, { signal, trace });
-    this.#reportIf(request.isDegraded, operation.op, operation.key);
-    return { result, request };
-  }
-
-  /** Tells the application of an answer, if that is degraded. An update never is. */
-  #reportIf(isDegraded: boolean | undefined, op: string, key?: string): void {
-    if (isDegraded === true) {
-      const answer = key === undefined ? { op } : { op, key };
-      this.#reportDegraded(answer as client.DegradedAnswer);
-    }
-  }
-
-  async #runBatch(
-    operations: readonly client.BatchOperation[],
-    trace: Trace,
-    { r, w, timeoutMs, signal }: client.BatchOptions = {},
-  ): Promise<OperationResult[]> {
-    const request = new ClientRequest({ timeoutMs, signal, trace });
-    // Waiting without need would let the caller's next call overtake this batch.
-    if (!this.#core.replicator.membership.hasJoined) {
-      await requireCluster(this.#core, request);
-    }
-
-    return runBatch(this.#core, operations, toOperation, { r, w, request });
-  }
-
-  async *#watch<T>(
-    options: client.InitialWatchOptions,
-  ): AsyncGenerator<client.Change<T> | client.Synced, void> {
-    try {
-      await requireCluster(this.#core, requestFor(options));
-    } catch (error) {
-      // An abort or a shutdown ends a watch without an error.
-      if (options.signal?.aborted === true || this.#changes.isClosed) {
-        return;
-      }
-      throw error;
-    }
-
-    for await (const { event } of watchFromPresent(this.#core, this.#changes, options)) {
-      this.#reportIf(event.type === "synced" && event.degraded, "watch");
-      if (event.type !== "heartbeat") {
-        yield toChange<T>(event, options);
-      }
-    }
-  }
-
-  #write(
-    key: string,
-    value: unknown,
-    options: client.PutOptions & { keepTtl?: boolean },
-  ): Promise<Answer<WriteAck>> {
-    const content = encodeValue(value, options.contentType);
-    return this.#execute(
-      { ...normalizePreconditions(options), op: "put", key, ...content },
-      options,
-    );
   }
 }
