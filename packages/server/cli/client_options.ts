@@ -1,10 +1,10 @@
 // The options shared by every command that sends requests to a running node.
 import process from "node:process";
 import {
-  type ConsistencyLevel,
   DEFAULT_TIMEOUT_MS,
   type DegradedAnswer,
   invalidArgument,
+  LEVEL_NAMES,
   parseDuration,
 } from "@dnd/api";
 import { type Client, type ClientOptions, createClient } from "@dnd/client";
@@ -127,7 +127,9 @@ export function parseDurationFlag(text: string): number {
 /** Creates `--consistency`, which sets `r` for a read and `w` for a write. */
 export function consistencyOption(defaultText = "the node's, usually prefer-quorum"): Option {
   const description = `replicas to wait for: one, prefer-quorum, quorum, all or a number (default: ${defaultText})`;
-  return new Option("--consistency <level>", description).argParser(parseConsistencyFlag);
+  const expected = `${LEVEL_NAMES.join(", ")} or a positive integer`;
+  const parse = numberParser(/^[1-9]\d*$/, expected, LEVEL_NAMES);
+  return new Option("--consistency <level>", description).argParser(parse);
 }
 
 /** Collects the values of `--url`, which may be repeated. They replace the default. */
@@ -136,16 +138,19 @@ function collectUrls(text: string, previous: string[]): string[] {
   return previous === DEFAULT_URLS ? urls : [...previous, ...urls];
 }
 
-function parseConsistencyFlag(text: string): ConsistencyLevel {
-  if (text === "one" || text === "prefer-quorum" || text === "quorum" || text === "all") {
-    return text;
-  }
-  if (!/^[1-9]\d*$/.test(text)) {
-    throw new InvalidArgumentError(
-      "Expected one, prefer-quorum, quorum, all or a positive integer.",
-    );
-  }
-  return Number(text);
+/** Returns the parser of a flag whose value is a number that matches `pattern`, or a keyword. */
+export function numberParser<Keyword extends string = never>(
+  pattern: RegExp,
+  expected: string,
+  keywords: readonly Keyword[] = [],
+): (text: string) => number | Keyword {
+  return (text) => {
+    const keyword = keywords.find((each) => each === text);
+    if (keyword === undefined && !pattern.test(text)) {
+      throw new InvalidArgumentError(`Expected ${expected}.`);
+    }
+    return keyword ?? Number(text);
+  };
 }
 
 export function readOptionalFile(path: string | undefined): string | undefined {

@@ -37,6 +37,12 @@ export class CommandError extends Error {
   }
 }
 
+/** Gives every error of a request the exit code `failure`, unless an argument is invalid. */
+export function rethrowAsFailure(error: unknown): never {
+  const isFailure = error instanceof DndError && error.code !== "invalid-argument";
+  throw isFailure ? new CommandError(error, ExitCode.failure) : error;
+}
+
 /** Returns the exit code for an error that ended a command. */
 export function exitCodeOf(error: Error): number {
   if (error instanceof CommandError) {

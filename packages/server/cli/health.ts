@@ -1,5 +1,5 @@
 // How commands describe the health of a cluster and the issues of its members.
-import type { Issue, Ring } from "@dnd/api";
+import type { Issue, IssueCode, Ring } from "@dnd/api";
 import { formatCount } from "./output/output.ts";
 
 /** With more reporters than this, only the first is named. */
@@ -40,12 +40,18 @@ export function describeTolerance(ring: Ring): string {
   return `${failureTolerance} (quorums survive ${formatCount(failureTolerance, "more failure")})`;
 }
 
-/** Returns one line for each distinct issue, which begins with the members that report it. */
-export function describeIssues(reporters: readonly Reporter[]): string[] {
+/**
+ * Returns one line for each distinct issue, which begins with the members that report it.
+ *
+ * @param wanted selects the issues with this code
+ */
+export function describeIssues(reporters: readonly Reporter[], wanted?: IssueCode): string[] {
   const groups = new Map<string, { message: string; names: string[] }>();
 
   for (const { name, issues } of reporters) {
-    for (const { code, member, message } of issues) {
+    for (const { code, member, message } of issues.filter(
+      ({ code }) => (wanted ?? code) === code,
+    )) {
       // Members can word the same problem with a peer differently.
       const key = `${code} ${member ?? message}`;
       groups.getOrInsert(key, { message, names: [] }).names.push(name);

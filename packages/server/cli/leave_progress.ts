@@ -90,12 +90,7 @@ export async function showLeaveProgress(
       continue;
     }
 
-    const stalls = describeIssues(
-      members.map(({ name, issues }) => ({
-        name,
-        issues: issues.filter(({ code }) => code === "transfer-stalled"),
-      })),
-    );
+    const stalls = describeIssues(members, "transfer-stalled");
     for (const stall of stalls.filter((each) => !lastStalls.includes(each))) {
       stderr.write(`${clearLine}dnd: Warning: ${escapeControls(stall)}\n`);
     }

@@ -1,13 +1,20 @@
 import { DndError, hasCode, type InitResult } from "@dnd/api";
 import { sleep } from "@dnd/async";
-import { type Command, InvalidArgumentError } from "commander";
-import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
+import type { Command } from "commander";
+import {
+  addClientCommand,
+  type ClientFlags,
+  createClientFromFlags,
+  numberParser,
+} from "../client_options.ts";
 import { printJson, printLine, printNotice } from "../output/output.ts";
 
 /** Allows for nodes that were started together with this command. */
 const INIT_TIMEOUT_MS = 30_000;
 
 const RETRY_INTERVAL_MS = 250;
+
+const parseNodeCount = numberParser(/^[1-9]\d*$/, "a positive integer");
 
 interface InitFlags extends ClientFlags {
   expect?: number;
@@ -62,11 +69,4 @@ async function initOnceStarted(flags: InitFlags): Promise<InitResult> {
 function mayBeStarting(error: unknown): error is DndError {
   const hadNoEffect = error instanceof DndError && error.outcome === "not-applied";
   return hadNoEffect && hasCode(error, "unreachable", "not-ready");
-}
-
-function parseNodeCount(text: string): number {
-  if (!/^[1-9]\d*$/.test(text)) {
-    throw new InvalidArgumentError("Expected a positive integer.");
-  }
-  return Number(text);
 }

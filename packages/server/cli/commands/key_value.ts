@@ -13,6 +13,7 @@ import {
   type ClientFlags,
   consistencyOption,
   createClientFromFlags,
+  numberParser,
   parseDurationFlag,
 } from "../client_options.ts";
 import { ExitCode } from "../exit_code.ts";
@@ -169,12 +170,7 @@ function parseVersion(text: string): string {
   return version;
 }
 
-function parseLimit(text: string): number {
-  if (!/^\d+$/.test(text)) {
-    throw new InvalidArgumentError("Expected a number of keys, such as 20.");
-  }
-  return Number(text);
-}
+const parseLimit = numberParser(/^\d+$/, "a number of keys, such as 20");
 
 function toWriteOptions({ ttl, consistency, ifMatch, ifAbsent }: WriteFlags): TouchOptions {
   const options = { ttlMs: ttl, w: consistency };

@@ -1,5 +1,5 @@
 import process from "node:process";
-import { DndError, type Lock, parseDuration } from "@dnd/api";
+import { type Lock, parseDuration } from "@dnd/api";
 import { withTimeout } from "@dnd/async";
 import { DEFAULT_LOCK_TTL_MS } from "@dnd/locking";
 import { type Command, InvalidArgumentError } from "commander";
@@ -9,7 +9,7 @@ import {
   createClientFromFlags,
   parseDurationFlag,
 } from "../client_options.ts";
-import { CommandError, ExitCode } from "../exit_code.ts";
+import { CommandError, ExitCode, rethrowAsFailure } from "../exit_code.ts";
 import { ProcessSession } from "../process_session.ts";
 import { exitCodeOfSignal } from "../signals.ts";
 
@@ -111,8 +111,7 @@ function failToAcquire(error: unknown, interruption: AbortSignal): never {
 
   // Every failure to acquire the lock gets the same exit code, even a timeout or an unreachable
   // node, so that a script can tell that the command has not run.
-  const isFailure = error instanceof DndError && error.code !== "invalid-argument";
-  throw isFailure ? new CommandError(error, ExitCode.failure) : error;
+  rethrowAsFailure(error);
 }
 
 async function startCommand(argv: string[], { token }: Lock): Promise<ProcessSession> {

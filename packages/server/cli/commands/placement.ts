@@ -1,6 +1,11 @@
 import type { ReplicaVersion, Ring } from "@dnd/api";
-import { type Command, InvalidArgumentError } from "commander";
-import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
+import type { Command } from "commander";
+import {
+  addClientCommand,
+  type ClientFlags,
+  createClientFromFlags,
+  numberParser,
+} from "../client_options.ts";
 import { describeHealth, describeIssues, describeTolerance } from "../health.ts";
 import {
   type Cell,
@@ -10,8 +15,6 @@ import {
   printParagraph,
   printTable,
 } from "../output/output.ts";
-
-type ReplicationFactor = Ring["replicas"];
 
 /** Registers `dnd ring`, `dnd ring set` and `dnd explain`. */
 export function register(program: Command): void {
@@ -25,7 +28,9 @@ export function register(program: Command): void {
     .description("change the replication factor")
     .requiredOption("--replicas <n|all>", "number of replicas of each key", parseReplicationFactor)
     .addHelpText("after", "\nExample: dnd ring set --replicas 3")
-    .action(setReplicationFactor);
+    .action((flags: ClientFlags & Pick<Ring, "replicas">) =>
+      createClientFromFlags(flags).setRing({ replicas: flags.replicas }),
+    );
 
   addClientCommand(program, "explain <key>")
     .description("show each replica's version of a key")
@@ -90,21 +95,9 @@ function describePlacement({ health, replicas, partitions, pendingPartitions }: 
   return health === "healthy" ? `${settings}, balanced` : settings;
 }
 
-async function setReplicationFactor(
-  flags: ClientFlags & { replicas: ReplicationFactor },
-): Promise<void> {
-  await createClientFromFlags(flags).setRing({ replicas: flags.replicas });
-}
-
-function parseReplicationFactor(text: string): ReplicationFactor {
-  if (text === "all") {
-    return text;
-  }
-  if (!/^[1-9]\d{0,2}$/.test(text)) {
-    throw new InvalidArgumentError('Expected a number from 1 to 255, or "all".');
-  }
-  return Number(text);
-}
+const parseReplicationFactor = numberParser(/^[1-9]\d{0,2}$/, 'a number from 1 to 255, or "all"', [
+  "all",
+]);
 
 async function explain(key: string, flags: ClientFlags): Promise<void> {
   const diagnostics = await createClientFromFlags(flags).explain(key);
@@ -119,7 +112,7 @@ async function explain(key: string, flags: ClientFlags): Promise<void> {
     replica.name,
     yesOrNo(preferenceList.includes(replica.node)),
     replica.error === undefined ? yesOrNo(inSyncReplicas.includes(replica.node)) : null,
-    describeVersion(replica) + describeLock(replica),
+    describeVersion(replica) + describeIntent(replica),
   ]);
   await printTable(["NAME", "ASSIGNED", "IN SYNC", "VERSION"], rows);
   await print("\n");
@@ -130,7 +123,7 @@ function yesOrNo(condition: boolean): string {
   return condition ? "yes" : "no";
 }
 
-function describeLock({ transactionLockedAt: time }: ReplicaVersion): string {
+function describeIntent({ transactionLockedAt: time }: ReplicaVersion): string {
   return time === undefined ? "" : `, locked by a transaction since ${time}`;
 }
 

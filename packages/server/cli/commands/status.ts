@@ -1,11 +1,4 @@
-import {
-  type ClusterInfo,
-  DndError,
-  type IssueCode,
-  type Readiness,
-  type Ring,
-  type RingMember,
-} from "@dnd/api";
+import { type ClusterInfo, DndError, type Readiness, type Ring, type RingMember } from "@dnd/api";
 import type { Client } from "@dnd/client";
 import { describeCache, describeTasks, summarize } from "@dnd/dashboard";
 import type { Command } from "commander";
@@ -16,7 +9,7 @@ import {
   toUrls,
 } from "../client_options.ts";
 import { describeCredentials } from "../credentials.ts";
-import { CommandError, ExitCode } from "../exit_code.ts";
+import { CommandError, ExitCode, rethrowAsFailure } from "../exit_code.ts";
 import { describeHealth, describeIssues, describeTolerance } from "../health.ts";
 import {
   formatCount,
@@ -40,12 +33,15 @@ export function register(program: Command): void {
     .addHelpText("after", "\nExample: dnd status --ready --check")
     .action((flags: StatusFlags) =>
       flags.ready || flags.check
-        ? runChecks(flags).catch(failCheck)
+        ? runChecks(flags).catch(rethrowAsFailure)
         : showStatus(createClientFromFlags(flags), flags),
     );
 }
 
-/** Readiness belongs to each node, so there is no failover. Any node can speak for the cluster. */
+/**
+ * Readiness belongs to each node, so there is no failover. Any node can speak for the cluster. A
+ * check has one exit code for every reason not to proceed, such as no response.
+ */
 async function runChecks(flags: StatusFlags): Promise<void> {
   for (const url of flags.ready ? toUrls(flags) : []) {
     await checkReady(url, flags);
@@ -53,12 +49,6 @@ async function runChecks(flags: StatusFlags): Promise<void> {
   if (flags.check) {
     await checkCluster(createClientFromFlags(flags));
   }
-}
-
-/** A check has one exit code for every reason not to proceed, such as no response. */
-function failCheck(error: unknown): never {
-  const isFailure = error instanceof DndError && error.code !== "invalid-argument";
-  throw isFailure ? new CommandError(error, ExitCode.failure) : error;
 }
 
 async function checkReady(url: string, flags: ClientFlags): Promise<void> {
@@ -75,22 +65,14 @@ async function checkCluster(client: Client): Promise<void> {
     const message = [
       `It is not safe to stop a member: the cluster is ${describeHealth(ring)}, ` +
         `and its failure tolerance is ${describeTolerance(ring)}`,
-      ...describeIssuesWithCode(ring, "catching-up"),
-      ...describeIssuesWithCode(ring, "slow-disk"),
+      ...describeIssues(ring.members, "catching-up"),
+      ...describeIssues(ring.members, "slow-disk"),
     ].join(". ");
     throw new CommandError({ code: "check-failed", message }, ExitCode.failure);
   }
 
   // A shared host must not fail the check, because the remedy is to restart members one at a time.
-  describeIssuesWithCode(ring, "shared-host").forEach((warning) => printWarning({ warning }));
-}
-
-function describeIssuesWithCode({ members }: Ring, wanted: IssueCode): string[] {
-  const reporters = members.map(({ name, issues }) => ({
-    name,
-    issues: issues.filter(({ code }) => code === wanted),
-  }));
-  return describeIssues(reporters);
+  describeIssues(ring.members, "shared-host").forEach((warning) => printWarning({ warning }));
 }
 
 async function showStatus(client: Client, flags: ClientFlags): Promise<void> {
