@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { isIPv6 } from "node:net";
 import { hostname, networkInterfaces } from "node:os";
+import { DndError, type DndErrorCode } from "@dnd/api";
 import { parseHostPort } from "@dnd/gossip";
 
 /** Leaves space for the port within the 64 bytes that gossip allows for a name. */
@@ -57,4 +58,11 @@ export function bracketIpv6(host: string): string {
 export function reachableAddress(boundAddress: string, gossipAddress: string): string {
   const gossipHost = gossipAddress.replace(/:\d+$/, "");
   return boundAddress.replace(/^(0\.0\.0\.0|\[::\])(?=:)/, gossipHost);
+}
+
+/** Explains why a port cannot be bound, and keeps the system's error code. */
+export function bindError(cause: NodeJS.ErrnoException, port: number, host: string): DndError {
+  const reason = cause.code === "EADDRINUSE" ? "it is already in use" : cause.message;
+  const message = `Cannot bind port ${port} on ${host}: ${reason}`;
+  return new DndError(cause.code as DndErrorCode, message, { cause });
 }

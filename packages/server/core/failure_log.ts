@@ -154,12 +154,11 @@ export class FailureLog {
   /** If a failure may be logged, returns how many of its kind were suppressed before it. */
   #admit(kind: string, cause: string): number | undefined {
     const now = this.#now();
-    const interval = this.#intervals.get(kind) ?? {
+    const interval = this.#intervals.getOrInsert(kind, {
       startedAt: now,
       causes: new Set(),
       suppressed: 0,
-    };
-    this.#intervals.set(kind, interval);
+    });
     if (now - interval.startedAt >= LOG_INTERVAL_MS) {
       interval.startedAt = now;
       interval.causes.clear();
@@ -183,10 +182,9 @@ export class FailureLog {
       }
     }
 
-    const streak = this.#streaks.get(key) ?? { count: 0, firstAt: now, lastAt: now };
+    const streak = this.#streaks.getOrInsert(key, { count: 0, firstAt: now, lastAt: now });
     streak.count++;
     streak.lastAt = now;
-    this.#streaks.set(key, streak);
     return streak;
   }
 }

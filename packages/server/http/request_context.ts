@@ -13,6 +13,8 @@ export interface RequestState {
   grants: Grants;
   /** The role that the client must keep for the request to continue. */
   requiredRole: Role;
+  /** Set once a handler has asked for the check of the keys in its body. */
+  checksOperations?: boolean;
   /** Aborts if the client loses access. A handler that works in several steps must then stop. */
   revocation: AbortController;
   /** The path template of the route that handles the request, such as `/kv/{key}`. */

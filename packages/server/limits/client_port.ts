@@ -1,9 +1,10 @@
 // What all ports for clients have in common, whichever protocol they serve.
 import type { AddressInfo, Server, Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { DEADLINE_GRACE_MS, DEFAULT_TIMEOUT_MS, DndError, type DndErrorCode } from "@dnd/api";
+import { DEADLINE_GRACE_MS, DEFAULT_TIMEOUT_MS, DndError } from "@dnd/api";
 import { setTimeout } from "@dnd/async";
 import { formatHostPort } from "@dnd/gossip";
+import { bindError } from "../addresses.ts";
 
 const MAX_CONNECTIONS = 16_384;
 
@@ -44,11 +45,7 @@ export async function listen(
 ): Promise<string> {
   server.maxConnections = MAX_CONNECTIONS;
   await new Promise<void>((resolve, reject) => {
-    server.once("error", (error: NodeJS.ErrnoException) => {
-      const reason = error.code === "EADDRINUSE" ? "it is already in use" : error.message;
-      const message = `Cannot bind port ${port} on ${host}: ${reason}`;
-      reject(new DndError(error.code as DndErrorCode, message, { cause: error }));
-    });
+    server.once("error", (error) => reject(bindError(error, port, host)));
     server.listen({ port, host, exclusive: true, backlog: ACCEPT_BACKLOG }, resolve);
   });
 

@@ -11,9 +11,9 @@ import {
   BulkWrite,
   checkLevel,
   type DeletePrefixOptions,
-  DndError,
   invalidArgument,
   PACED_TIMEOUT_MS,
+  rethrowUnapplied,
 } from "@dnd/api";
 import type { Task, TaskList } from "@dnd/async";
 import { type Operation, strictLevel } from "@dnd/replication";
@@ -164,12 +164,11 @@ async function* listKeys(
       }
     }
   } catch (error) {
-    if (!(error instanceof DndError) || error === signal?.reason) {
+    if (error === signal?.reason) {
       throw error;
     }
     // A list deletes nothing, even if it has timed out, so the client may turn to another node.
-    const { code, message, retryAfterMs } = error;
-    throw new DndError(code, message, { retryAfterMs, outcome: "not-applied", cause: error });
+    rethrowUnapplied(error);
   }
 }
 

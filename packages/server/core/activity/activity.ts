@@ -30,7 +30,7 @@ interface RedisDetails {
 }
 
 /** What has held up a slow operation, if it is one of the causes that its name shows. */
-type Cause = "transaction-lock" | "contention" | undefined;
+type Cause = "intent" | "contention" | undefined;
 
 /** A slow operation. Its `id` counts up from 0. */
 type SlowEntry = Messages["SlowOperation"] & RedisDetails & { id: number; cause: Cause };
@@ -171,7 +171,7 @@ export class Activity {
 
 function causeOf(outcome: Outcome, durationMs: number): Cause {
   if ((outcome.lockWaitMs ?? 0) > durationMs / 2) {
-    return "transaction-lock";
+    return "intent";
   }
   return isContended(outcome, durationMs) ? "contention" : undefined;
 }
@@ -190,7 +190,7 @@ function isContended(outcome: Outcome, durationMs: number): boolean {
 /** SLOWLOG does not use this name, because Redis tools expect that of a command. */
 function nameOf({ command, cause }: SlowEntry): string {
   switch (cause) {
-    case "transaction-lock":
+    case "intent":
       return `${command} (behind a transaction's lock)`;
     case "contention":
       return `contended ${command}`;

@@ -38,7 +38,7 @@ export class Trace implements RequestTrace {
     return this.#startedAt === undefined ? 0 : performance.now() - this.#startedAt;
   }
 
-  /** The time for which it has waited for the locks of transactions. */
+  /** The time for which it has waited for the intents of transactions. */
   get lockWaitMs(): number {
     return this.#lockWaits?.elapsedMs ?? 0;
   }

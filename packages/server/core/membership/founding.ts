@@ -13,6 +13,7 @@ import type { ClusterOffer, GossipNode } from "@dnd/gossip";
 import type { MessageInput } from "@dnd/protocol";
 import type { Replicator } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";
+import { assertInvariant } from "@dnd/store/replica";
 import type { StartupContext } from "../startup/startup_context.ts";
 import { assertNotMixed, findMixedCluster } from "./mixed_cluster.ts";
 import { callNode, decideInit, pollSeeds, WaitingNodes } from "./seed_poll.ts";
@@ -259,6 +260,7 @@ export class Founding {
   }
 
   async #runChange<T>(change: () => Promise<T>): Promise<T> {
+    assertInvariant(this.#change === undefined, "a node founds or joins one cluster at a time");
     const result = change();
     this.#change = Promise.allSettled([result]);
     try {

@@ -1,10 +1,10 @@
 // The peer port carries all traffic between nodes: gossip over UDP and RPCs over TCP. Both use the
 // same port number, so one address identifies a node.
-import { DndError, type DndErrorCode, invalidArgument } from "@dnd/api";
+import { DndError, invalidArgument } from "@dnd/api";
 import { abortAfter } from "@dnd/async";
 import { GossipNode, type GossipOptions } from "@dnd/gossip";
 import type { RpcClient, RpcServer } from "@dnd/replication";
-import { defaultNodeName } from "../../addresses.ts";
+import { bindError, defaultNodeName } from "../../addresses.ts";
 import type { NodeState } from "../node_state.ts";
 
 const MAX_BIND_ATTEMPTS = 10;
@@ -38,14 +38,7 @@ export async function bindPeerPort(server: RpcServer, options: GossipOptions): P
         throw invalidArgument(message, error);
       }
 
-      const reason = code === "EADDRINUSE" ? "it is already in use" : message;
-      throw new DndError(
-        code as DndErrorCode,
-        `Cannot bind port ${requestedPort} on ${address}: ${reason}`,
-        {
-          cause: error,
-        },
-      );
+      throw bindError(error as Error, requestedPort, address);
     }
   }
 }

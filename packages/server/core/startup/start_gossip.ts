@@ -1,6 +1,7 @@
 import { batched } from "@dnd/async";
 import type { GossipNode, SavedMembership } from "@dnd/gossip";
 import type { VersionedMap } from "@dnd/store";
+import { assertInvariant } from "@dnd/store/replica";
 import { foreignClusterIssue } from "../membership/cluster_id.ts";
 import { Founding } from "../membership/founding.ts";
 import { MemberLog } from "../membership/member_log.ts";
@@ -75,6 +76,7 @@ export async function startGossip(
   const saveState = () =>
     writeState().catch((error: unknown) => failures.report("saving node.json", error));
   const enterCluster: GossipNode["setClusterId"] = async (clusterId, member) => {
+    assertInvariant(replicator.membership.hasJoined, "a node has a placement before a cluster id");
     entered = { clusterId, members: member === undefined ? [] : [member] };
     try {
       await writeState();

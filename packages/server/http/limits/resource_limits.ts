@@ -34,6 +34,7 @@ import {
   REJECTIONS,
   type RequestClass,
 } from "@dnd/replication";
+import { assertInvariant } from "@dnd/store/replica";
 import { Trace } from "../../core/activity/trace.ts";
 import { ByteBudget, type MemoryLease } from "../../limits/byte_budget.ts";
 import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
@@ -137,6 +138,10 @@ export class ResourceLimits {
             ctx.res.setHeader(CONTENDED_HEADER, "true");
           }
         }
+        assertInvariant(
+          route.scope !== "operations" || ctx.state.checksOperations === true,
+          "a route with keys in its body authorizes them",
+        );
         if (chunks !== undefined) {
           await stream(ctx, chunks);
           lease.release();

@@ -80,6 +80,7 @@ export class AccessControl {
     required: Role,
   ): (operation: { op: string; key: string }) => void {
     this.#admit(ctx, "operations", required);
+    ctx.state.checksOperations = true;
     const { grants } = ctx.state;
 
     return ({ op, key }) => {

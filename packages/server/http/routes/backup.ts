@@ -6,7 +6,6 @@ import {
   PACED_TIMEOUT_MS,
   serializeExport,
 } from "@dnd/api";
-import { resultWithin } from "@dnd/async";
 import { z } from "zod";
 import type { Core } from "../../core/core.ts";
 import { hasImportFailed } from "../../metrics/operation_metrics.ts";
@@ -26,8 +25,7 @@ import {
   prefixParam,
   writeConsistencyParam,
 } from "../schemas.ts";
-
-const NDJSON = "application/x-ndjson";
+import { NDJSON, withHeartbeats } from "./ndjson.ts";
 
 /** A client gives up on an export that is silent for `PACED_TIMEOUT_MS`. */
 const HEARTBEAT_INTERVAL_MS = PACED_TIMEOUT_MS / 3;
@@ -89,7 +87,9 @@ export function exportRoute(core: Core): Route {
       ctx.type = ctx.accepts(NDJSON, BINARY_TYPE) || NDJSON;
       try {
         const lines = exportLines(core, { ...query, client: request.client });
-        yield* withHeartbeats(serializeExport(lines));
+        // Reading the journal of a busy cluster can take minutes, and yields no lines. Fill such
+        // pauses with spaces, which JSON and the checksum ignore before a line.
+        yield* withHeartbeats(serializeExport(lines), " ", HEARTBEAT_INTERVAL_MS);
       } catch (error) {
         if (ctx.headerSent) {
           const { code, message } = toDndError(error);
@@ -100,30 +100,6 @@ export function exportRoute(core: Core): Route {
       }
     },
   });
-}
-
-/**
- * Fills the pauses of an export with spaces, which JSON and the checksum ignore before a line.
- * Reading the journal of a busy cluster can take minutes, and yields no lines.
- */
-async function* withHeartbeats(chunks: AsyncGenerator<string, void>): AsyncGenerator<string, void> {
-  try {
-    while (true) {
-      const next = chunks.next();
-      const settled = Promise.allSettled([next]);
-      while ((await resultWithin(settled, HEARTBEAT_INTERVAL_MS)) === undefined) {
-        yield " ";
-      }
-
-      const chunk = await next;
-      if (chunk.done === true) {
-        return;
-      }
-      yield chunk.value;
-    }
-  } finally {
-    await chunks.return();
-  }
 }
 
 export function importRoute({ core, access, metrics }: ApiContext): Route {

@@ -1,6 +1,5 @@
 // `/kv`: operations on all keys that share a prefix.
 import { DndError, hasCode, PACED_TIMEOUT_MS, type WireDeleteProgress } from "@dnd/api";
-import { resultWithin } from "@dnd/async";
 import { z } from "zod";
 import { callerOf } from "../../services/audit.ts";
 import { detachedClient } from "../../services/bulk_batch.ts";
@@ -27,8 +26,7 @@ import {
   timeoutParam,
   writeConsistencyParam,
 } from "../schemas.ts";
-
-const NDJSON = "application/x-ndjson";
+import { NDJSON, withHeartbeats } from "./ndjson.ts";
 
 /** A prefix delete with `progress` is never silent for more than this share of its timeout. */
 const HEARTBEAT_SHARE_OF_TIMEOUT = 1 / 3;
@@ -206,21 +204,15 @@ async function* streamProgress(
   const line = (end?: Partial<WireDeleteProgress>) => `${JSON.stringify({ deleted, ...end })}\n`;
 
   try {
-    while (true) {
-      const next = pages.next();
-      const settled = Promise.allSettled([next]);
-      while ((await resultWithin(settled, heartbeatMs)) === undefined) {
-        yield "\n";
+    for await (const page of withHeartbeats(pages, "\n", heartbeatMs)) {
+      if (typeof page === "string") {
+        yield page;
+      } else {
+        deleted = page;
+        yield line();
       }
-
-      const page = await next;
-      if (page.done === true) {
-        yield line({ done: true });
-        return;
-      }
-      deleted = page.value;
-      yield line();
     }
+    yield line({ done: true });
   } catch (thrown) {
     if (!ctx.writable) {
       // The delete has ended because its client has left, which is no failure of the node.
@@ -232,8 +224,6 @@ async function* streamProgress(
       yield line({ error: problem, resumable: isResumable(error) });
     }
     throw thrown;
-  } finally {
-    await pages.return();
   }
 }
 

@@ -32,7 +32,7 @@ export async function explainKey(core: Core, key: string): Promise<KeyDiagnostic
       const hasOtherKey = replica.error !== undefined && keyCheck.differs(report.id);
       return hasOtherKey ? { ...replica, error: "The member has a key mismatch" } : replica;
     }),
-    reason: summarize(winner, reports) + describeLock(reports),
+    reason: summarize(winner, reports) + describeIntent(reports),
   };
   if (winner !== undefined) {
     diagnostics.etag = writeEtag(winner.version);
@@ -63,7 +63,7 @@ function describeReplica(report: ReplicaReport, name = report.id): ReplicaVersio
 }
 
 /** Says nothing about the transaction's other keys, which the caller may not be allowed to read. */
-function describeLock(reports: readonly ReplicaReport[]): string {
+function describeIntent(reports: readonly ReplicaReport[]): string {
   return reports.some(({ lockedAt }) => lockedAt !== undefined)
     ? ". A transaction has locked the key, and may still change it. If that lasts, " +
         "`dnd status` shows the members that it lacks"

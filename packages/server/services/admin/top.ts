@@ -26,7 +26,7 @@ export async function describeTop({ activity, gossip, map, replicator }: Core): 
     members.flatMap(({ name, report }) =>
       (report?.slowOperations ?? []).map((operation) => ({ ...operation, node: name })),
     ),
-  ).map((operation) => describe(operation, operation.node));
+  ).map(describe);
 
   return {
     reads: busiest("reads"),
@@ -45,12 +45,12 @@ function selectBusiest(counts: BusyKey[]): BusyKey[] {
   return keys.filter(({ count }) => count >= minCount);
 }
 
-function describe(operation: Messages["SlowOperation"], node: string): SlowOperation {
+function describe(operation: Messages["SlowOperation"] & { node: string }): SlowOperation {
   const { timeMs, api, command, key = null, sizeBytes, client, durationMs, queuedMs } = operation;
   return {
     // A peer's time may be beyond the range of a date.
     time: new Date(timeMs).toJSON() ?? new Date(0).toJSON(),
-    node,
+    node: operation.node,
     api,
     command,
     key,
