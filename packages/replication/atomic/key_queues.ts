@@ -33,7 +33,8 @@ export interface QueuedItem {
 }
 
 /**
- * Returns one result per item, and must not defer all. A thrown error fails all.
+ * Returns one result per item, and must not defer all unless one has aborted. A thrown error fails
+ * all.
  *
  * @param signal aborts once all items have
  */
@@ -163,8 +164,10 @@ export class KeyQueues<Item extends QueuedItem, Result> {
         batch.map(({ item }) => item),
         start(batch),
       );
+      const ends = ({ item }: Waiter<Item, Result>, position: number) =>
+        results[position] !== DEFERRED || item.signal.aborted;
       assertInvariant(
-        results.length === batch.length && results.some((result) => result !== DEFERRED),
+        results.length === batch.length && batch.some(ends),
         "a batch has a result for each item, and ends at least one",
       );
     } catch (error) {

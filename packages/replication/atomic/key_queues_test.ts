@@ -49,6 +49,16 @@ describe("KeyQueues", () => {
     expect(outcome).to.include("Invariant violated");
   });
 
+  it("drops an item that its batch defers because it has aborted meanwhile", async () => {
+    const caller = new AbortController();
+    const queues = new KeyQueues(async (items: Item[]) => {
+      caller.abort("left");
+      return items.map(() => DEFERRED);
+    });
+
+    expect(await queues.add(itemOf(0, "a", caller.signal)).catch(String)).to.equal("left");
+  });
+
   /** Each shape yields the keys of its items, for a size. */
   const shapes: Record<string, (size: number) => string[][]> = {
     "keys of transactions that wait for each other": (size) => {

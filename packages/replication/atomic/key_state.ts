@@ -78,7 +78,8 @@ export class KeyState {
 
   /** The key as the next change will find it. Call `readClock` and `finish` first. */
   get found(): FoundKey {
-    assertInvariant(this.#now > 0 && this.#draft.isEmpty, "a key is shown with its time and bytes");
+    const isFinished = this.#entry.value === undefined || this.#draft.isEmpty;
+    assertInvariant(isFinished, "a function is shown no placeholder of a value");
     const version = withoutBallot(this.#replaced?.version ?? "");
     return { current: currentValueOf(this.#visible), version };
   }

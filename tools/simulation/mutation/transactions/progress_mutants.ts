@@ -42,7 +42,7 @@ export const PROGRESS_MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/atomic/transaction/settler.ts",
     original: "this.#settledReceipts.get(record) ??",
     replacement: "",
-    caughtBy: "transaction-with-many-abandoned-intents",
+    caughtBy: "transaction-repeat-after-lost-write",
   },
   "transactions: the intents of a record do not share its settling": {
     file: "replication/atomic/transaction/settler.ts",
