@@ -1,4 +1,4 @@
-// Works around two costs in V8. Both affect the whole process, so an embedded node does without.
+// Works around three costs in V8. All affect the whole process, so an embedded node does without.
 import { executionAsyncResource } from "node:async_hooks";
 import process from "node:process";
 import { setFlagsFromString } from "node:v8";
@@ -9,9 +9,19 @@ const retained: object[] = [];
 export function tuneV8(): void {
   // Bun does not use V8, and warns about these calls.
   if (!("bun" in process.versions)) {
+    keepHiddenClasses();
     keepNextTickOptimized();
     leaveRoomForBuffers();
   }
+}
+
+/**
+ * Most objects of a request live for a moment, so a full garbage collection often finds none of a
+ * kind. After two such collections, V8 frees their hidden class, and discards all optimized code
+ * that refers to it. Which functions a process loses, and how often, is a matter of chance.
+ */
+function keepHiddenClasses(): void {
+  setFlagsFromString("--retain-maps-for-n-gc=1000000");
 }
 
 /**
