@@ -65,7 +65,7 @@ export interface Requester {
   /** Call this when a change starts over, because it has conflicted with another node's. */
   recordConflict?(): void;
   /** Call this when the operation begins to wait for a transaction that holds a key. */
-  recordLockWait?(key: string, ended: Promise<unknown>): void;
+  recordIntentWait?(key: string, ended: Promise<unknown>): void;
   /** Call this with the size of the value that the operation has sent, read or changed. */
   recordValue?(bytes: number): void;
   /** Whether nobody waits for a read any more. It may then be skipped, and find nothing. */
@@ -203,7 +203,7 @@ export interface Contention {
 }
 
 /** How a command has waited for the transactions that hold its keys. */
-export interface LockWait {
+export interface IntentWait {
   /** The first such key. */
   key: string;
   stopwatch: Stopwatch;
@@ -224,7 +224,7 @@ export interface CommandReport {
   sizeBytes: number;
   /** Set if it has competed with other changes of one of its keys. */
   contention?: Contention | undefined;
-  lockWait?: LockWait | undefined;
+  intentWait?: IntentWait | undefined;
   /** The keys that it has used. Any `kind` but `read` may change them. */
   accesses: readonly { keys: readonly string[]; kind: string }[];
   /**

@@ -9,7 +9,7 @@
 import { hasCode } from "@dnd/api";
 import { DEFERRED, type ItemResult } from "@dnd/async";
 import type { NodeContext } from "../context.ts";
-import type { LockWaitTrace } from "../coordinator/policy/levels.ts";
+import type { IntentWaitTrace } from "../coordinator/policy/levels.ts";
 import { One } from "../coordinator/policy/one.ts";
 import { Strict } from "../coordinator/policy/strict.ts";
 import { valueSizeOf } from "../replica/replica.ts";
@@ -24,7 +24,7 @@ import { KeyError, mapInChunks } from "./transaction/in_chunks.ts";
 import { TwoPhaseCommit } from "./transaction/two_phase_commit.ts";
 
 /** The part of a request's trace (gate/client_request.ts) that a round reports to. */
-export interface RoundTrace extends LockWaitTrace {
+export interface RoundTrace extends IntentWaitTrace {
   /** Records that an update starts over, because its round has lost to another node's. */
   recordConflict?(): void;
   /** Records the size of a value that the request has sent, read or updated. */
@@ -86,8 +86,8 @@ export class Rounds {
 
   async #decide(commands: readonly RoundCommand[], signal: AbortSignal): Promise<BatchResults> {
     const onIntentWait = (key: string, ended: Promise<unknown>) =>
-      commands.forEach(({ trace }) => trace?.recordLockWait?.(key, ended));
-    const trace = { recordLockWait: onIntentWait };
+      commands.forEach(({ trace }) => trace?.recordIntentWait?.(key, ended));
+    const trace = { recordIntentWait: onIntentWait };
     const replicas = new Strict(this.#context, { level: "quorum", signal, trace });
     const keys = keysOfAll(commands);
     const soleKey = keys.length === 1 ? keys[0] : undefined;

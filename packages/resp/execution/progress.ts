@@ -1,6 +1,6 @@
 // Passes what the store reports about an operation on to the requests that are composed into it.
 import { performance, Stopwatch } from "@dnd/async";
-import type { Contention, LockWait, Requester } from "../host.ts";
+import type { Contention, IntentWait, Requester } from "../host.ts";
 
 /** What the report of a request says about its operations. Times are `performance.now()`. */
 export interface Progress {
@@ -12,7 +12,7 @@ export interface Progress {
    */
   start: { key: string; at: number | undefined } | undefined;
   contention: Contention | undefined;
-  lockWait: LockWait | undefined;
+  intentWait: IntentWait | undefined;
   valueBytes: number;
 }
 
@@ -53,10 +53,10 @@ export class JobRequester implements Requester {
     this.recordStart();
   }
 
-  recordLockWait(key: string, ended: Promise<unknown>): void {
+  recordIntentWait(key: string, ended: Promise<unknown>): void {
     for (const { context } of this.#jobs) {
-      context.lockWait ??= { key, stopwatch: new Stopwatch() };
-      context.lockWait.stopwatch.time(ended);
+      context.intentWait ??= { key, stopwatch: new Stopwatch() };
+      context.intentWait.stopwatch.time(ended);
     }
   }
 

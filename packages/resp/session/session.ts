@@ -165,7 +165,7 @@ export class Session {
     const encoded = encodeReply(reply, protocol);
     const endedAt = performance.now();
     const wasRefused = hasCode(cause, "too-many-requests");
-    const { start = { at: arrivedAt }, valueBytes, contention, lockWait } = context;
+    const { start = { at: arrivedAt }, valueBytes, contention, intentWait } = context;
     this.#host.onCommand({
       name: unsupported ?? lookup.spec?.name ?? "unknown",
       status: unsupported === undefined ? statusOf(reply) : "unsupported",
@@ -175,7 +175,7 @@ export class Session {
       queuedMs: (wasRefused ? endedAt : (start.at ?? endedAt)) - arrivedAt,
       sizeBytes: valueBytes,
       contention,
-      lockWait,
+      intentWait,
       accesses: plans.filter((plan) => plan.type === "keys"),
       failure: cause ?? (reply instanceof ReplyError ? reply.cause : undefined),
       isQueued: reply === QUEUED,
@@ -204,7 +204,7 @@ export class Session {
       receivedAt,
       start: undefined,
       contention: undefined,
-      lockWait: undefined,
+      intentWait: undefined,
       valueBytes: 0,
     };
   }

@@ -165,7 +165,7 @@ export class ConnectionHost implements Host {
   }
 
   #recordActivity(report: CommandReport): void {
-    const { name, accesses, durationMs, queuedMs, sizeBytes, contention, lockWait } = report;
+    const { name, accesses, durationMs, queuedMs, sizeBytes, contention, intentWait } = report;
     const { activity } = this.#context.core;
     this.#clientName = report.clientName;
     for (const { keys, kind } of accesses) {
@@ -179,7 +179,7 @@ export class ConnectionHost implements Host {
         sizeBytes,
         queuedMs,
         ...contention,
-        ...(lockWait && { key: lockWait.key, lockWaitMs: lockWait.stopwatch.elapsedMs }),
+        ...(intentWait && { key: intentWait.key, intentWaitMs: intentWait.stopwatch.elapsedMs }),
       };
       activity.record(outcome, this.#origin, durationMs);
     }

@@ -207,10 +207,10 @@ export class ReplicatedKeyspace implements Keyspace {
     const runs = reads.map(({ key }) => [{ op: "get", key }] as const);
     const everyone: Requester = {
       recordStart: () => reads.forEach(({ requester }) => requester?.recordStart()),
-      recordLockWait: (key, ended) =>
+      recordIntentWait: (key, ended) =>
         reads
           .filter((read) => read.key === key)
-          .forEach(({ requester }) => requester?.recordLockWait?.(key, ended)),
+          .forEach(({ requester }) => requester?.recordIntentWait?.(key, ended)),
       isAbandoned: () => reads.every(({ requester }) => requester?.isAbandoned?.() === true),
     };
     const start = async (request: ClientRequest) => coordinator.executeAll(runs, { r, request });

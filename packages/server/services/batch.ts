@@ -293,12 +293,12 @@ class Batch {
     const { kind, bytes, trace } = set[0] as ReadyRun;
     const deadline = kind === "read" ? this.#readDeadline : this.#deadline;
     const recordStart = () => set.forEach((ready) => ready.trace.recordStart());
-    const recordLockWait = (key: string, ended: Promise<unknown>) =>
-      set.find(({ run }) => run[0].key === key)?.trace.recordLockWait(key, ended);
+    const recordIntentWait = (key: string, ended: Promise<unknown>) =>
+      set.find(({ run }) => run[0].key === key)?.trace.recordIntentWait(key, ended);
     const request = this.#options.request.part({
       isBatched: true,
       deadline,
-      trace: set.length === 1 ? trace : { recordStart, recordLockWait },
+      trace: set.length === 1 ? trace : { recordStart, recordIntentWait },
     });
     const start = async () => this.#start(set, request, deadline);
 

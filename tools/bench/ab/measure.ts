@@ -2,10 +2,10 @@
 // after the other. Each gets clusters, and those take *turns* at the same small amount of work,
 // several times a second and in random order. A drift then affects all alike.
 //
-// Two processes of one build also differ, mostly by when and how V8 compiles their code. Each build
-// therefore has several clusters, in which every node coordinates, and each *round* starts new ones.
-// V8's own threads work in bursts that would hide a small change, so the report has figures without
-// and with them.
+// Two processes of one build also differ, by when and how V8 compiles their code. Each build
+// therefore has several clusters, in which every node coordinates, and each *round* starts new
+// ones. V8's own threads work in bursts that would hide a small change, so the report has figures
+// without and with them.
 //
 // The nodes' CPU time includes the turns of the others. Otherwise a build could seem cheaper by
 // postponing work, and a compaction would count or not depending on when it ran.

@@ -3,9 +3,9 @@ import { type ConsistencyLevel, DndError } from "@dnd/api";
 import type { Placement } from "../../placement/placement.ts";
 
 /** The part of a request's trace (gate/client_request.ts) that a policy reports to. */
-export interface LockWaitTrace {
+export interface IntentWaitTrace {
   /** Records that the request has begun to wait for the intent that a transaction has on a key. */
-  recordLockWait?(key: string, ended: Promise<unknown>): void;
+  recordIntentWait?(key: string, ended: Promise<unknown>): void;
 }
 
 /** What one request asks of the replicas. */
@@ -15,7 +15,7 @@ export interface Consistency {
   readonly signal: AbortSignal;
   /** Whether pending keys are taken as they are. Default: false. */
   readonly ignoresIntents?: boolean;
-  readonly trace?: LockWaitTrace | undefined;
+  readonly trace?: IntentWaitTrace | undefined;
   /** Wraps each wait for a large value, during which the request needs little memory. */
   readonly whileFetching?: (<T>(fetch: Promise<T>) => Promise<T>) | undefined;
 }

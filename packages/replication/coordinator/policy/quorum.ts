@@ -122,7 +122,7 @@ export class Quorum {
     result: QuorumResult<T>,
   ): Promise<QuorumResult<T>> {
     const ended = awaitPending(this.call, result);
-    this.#consistency.trace?.recordLockWait?.(key, ended);
+    this.#consistency.trace?.recordIntentWait?.(key, ended);
     return ended;
   }
 

@@ -37,7 +37,7 @@ type SlowEntry = Messages["SlowOperation"] & RedisDetails & { id: number; cause:
 
 /** An operation that has ended. */
 type Outcome = Pick<Trace, "command" | "key" | "sizeBytes" | "queuedMs"> &
-  Partial<Pick<Trace, "queuePosition" | "conflictMs" | "lockWaitMs">> &
+  Partial<Pick<Trace, "queuePosition" | "conflictMs" | "intentWaitMs">> &
   Pick<RedisDetails, "scriptSha">;
 
 /** Who has sent an operation. */
@@ -99,7 +99,7 @@ export class Activity {
       sizeBytes,
       queuedMs,
       conflictMs = 0,
-      lockWaitMs = 0,
+      intentWaitMs = 0,
     } = outcome;
     // A conflict with another node does not show that this one has too much to do.
     if (queuedMs - conflictMs >= BACKLOG_WAIT_MS) {
@@ -118,7 +118,7 @@ export class Activity {
       scriptSha,
       sizeBytes,
       durationMs,
-      queuedMs: Math.min(Math.max(queuedMs, lockWaitMs), durationMs),
+      queuedMs: Math.min(Math.max(queuedMs, intentWaitMs), durationMs),
       cause: causeOf(outcome, durationMs),
     };
     this.#slowOperations.unshift(entry);
@@ -170,7 +170,7 @@ export class Activity {
 }
 
 function causeOf(outcome: Outcome, durationMs: number): Cause {
-  if ((outcome.lockWaitMs ?? 0) > durationMs / 2) {
+  if ((outcome.intentWaitMs ?? 0) > durationMs / 2) {
     return "intent";
   }
   return isContended(outcome, durationMs) ? "contention" : undefined;

@@ -46,8 +46,8 @@ describe("Activity", () => {
       [{ queuedMs: 950, queuePosition: 2 }, "contended put"],
       [{ queuedMs: 950, conflictMs: 950 }, "contended put"],
       [{ queuedMs: 0, queuePosition: 200 }, "contended put"],
-      [{ queuedMs: 0, lockWaitMs: 10 }, "put"],
-      [{ queuedMs: 950, conflictMs: 950, lockWaitMs: 900 }, "put (behind a transaction's lock)"],
+      [{ queuedMs: 0, intentWaitMs: 10 }, "put"],
+      [{ queuedMs: 950, conflictMs: 950, intentWaitMs: 900 }, "put (behind a transaction's lock)"],
     ] as const;
 
     for (const [waits, command] of cases) {

@@ -17,7 +17,7 @@ export class Trace implements RequestTrace {
   conflictMs = 0;
   readonly #queuedAt = performance.now();
   #startedAt: number | undefined;
-  #lockWaits: Stopwatch | undefined;
+  #intentWaits: Stopwatch | undefined;
 
   constructor(command: string, key?: string) {
     this.command = command;
@@ -39,8 +39,8 @@ export class Trace implements RequestTrace {
   }
 
   /** The time for which it has waited for the intents of transactions. */
-  get lockWaitMs(): number {
-    return this.#lockWaits?.elapsedMs ?? 0;
+  get intentWaitMs(): number {
+    return this.#intentWaits?.elapsedMs ?? 0;
   }
 
   recordStart(): void {
@@ -57,9 +57,9 @@ export class Trace implements RequestTrace {
     this.recordStart();
   }
 
-  recordLockWait(key: string, ended: Promise<unknown>): void {
+  recordIntentWait(key: string, ended: Promise<unknown>): void {
     this.key = key;
-    (this.#lockWaits ??= new Stopwatch()).time(ended);
+    (this.#intentWaits ??= new Stopwatch()).time(ended);
   }
 
   recordValue(bytes: number): void {
@@ -72,7 +72,7 @@ export class Trace implements RequestTrace {
     this.key = run.key;
     this.queuePosition = run.queuePosition;
     this.conflictMs = run.conflictMs;
-    this.#lockWaits = run.#lockWaits;
+    this.#intentWaits = run.#intentWaits;
     this.#startedAt = performance.now() - runningMs;
   }
 }

@@ -23,7 +23,7 @@ const MIN_POSTPONED_RECORDS = 20_000;
 const ALL_PARTITIONS = [...Array(PARTITION_COUNT).keys()];
 
 /** Each step reads one page. */
-type Steps = AsyncGenerator<void>;
+type Slices = AsyncGenerator<void>;
 
 /** Options for `VersionedMap.preload`. */
 export interface PreloadOptions {
@@ -114,7 +114,7 @@ export class CacheLoader {
     return recordCount * (incomplete.length / PARTITION_COUNT + Number(this.#lacksValues()));
   }
 
-  async *#load(task: Task): Steps {
+  async *#load(task: Task): Slices {
     const { generation } = this.#cache;
     for (const range of this.#incompleteRanges()) {
       yield* this.#loadHeaders(range, task);
@@ -141,7 +141,7 @@ export class CacheLoader {
     return ranges;
   }
 
-  async *#loadHeaders(range: PartitionRange, task: Task): Steps {
+  async *#loadHeaders(range: PartitionRange, task: Task): Slices {
     const cache = this.#cache;
     const scan = cache.beginScan(ALL_PARTITIONS.slice(range.from, range.to));
     let isComplete = false;
@@ -156,7 +156,7 @@ export class CacheLoader {
     await Promise.all(scan.damagedKeys.map(this.#options.repairKey));
   }
 
-  async *#loadValues(task: Task): Steps {
+  async *#loadValues(task: Task): Slices {
     const cache = this.#cache;
     const pages = this.#options.reader.scanValues();
 
