@@ -22,7 +22,7 @@ const MIN_POSTPONED_RECORDS = 20_000;
 
 const ALL_PARTITIONS = [...Array(PARTITION_COUNT).keys()];
 
-/** Each step reads one page. */
+/** Each slice reads one page. */
 type Slices = AsyncGenerator<void>;
 
 /** Options for `VersionedMap.preload`. */
@@ -70,15 +70,15 @@ export class CacheLoader {
 
     const { pacer, signal, tasks } = this.#options;
     const task = tasks.start("cache-load", this.#estimateRows());
-    const steps = this.#load(task);
+    const slices = this.#load(task);
     try {
-      while (this.#canLoad() && (await pacer.run(() => steps.next(), { signal })).done !== true) {
+      while (this.#canLoad() && (await pacer.run(() => slices.next(), { signal })).done !== true) {
         // Sleep on an unreferenced timer. With a read always in flight, a script could not exit.
         await sleepInBackground(0);
       }
     } finally {
       task.end();
-      await steps.return(undefined);
+      await slices.return(undefined);
       const isLoaded = this.#isLoaded();
       this.#retryAt = isLoaded ? 0 : performance.now() + this.#backoffMs;
       this.#backoffMs = isLoaded ? MIN_BACKOFF_MS : Math.min(2 * this.#backoffMs, MAX_BACKOFF_MS);
