@@ -50,17 +50,12 @@ export async function linkOrCopy(file: string, target: string): Promise<void> {
   await syncFile(target);
 }
 
-/** Like `readFile`, into the next buffer of a ring. */
-export function readInto(ring: BufferRing, file: string): Promise<Buffer> {
-  return readFile(file, { buffer: (bytes) => ring.next(bytes) });
-}
-
 /**
  * Returns undefined if the file is missing. Any other error is thrown, because it may be transient:
  * a file that cannot be read is not known to be damaged.
  */
 export function readIfExists(file: string, ring?: BufferRing): Promise<Buffer | undefined> {
-  const content = ring === undefined ? readFile(file) : readInto(ring, file);
+  const content = ring ? readFile(file, { buffer: (bytes) => ring.next(bytes) }) : readFile(file);
   return content.catch(({ code, message }: NodeJS.ErrnoException) => {
     if (code === "ENOENT") {
       return undefined;

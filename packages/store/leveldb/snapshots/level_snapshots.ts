@@ -1,7 +1,7 @@
 // Creates and stages the snapshots of one database, and reports any damage that they reveal.
 import { randomUUID } from "node:crypto";
 import { existsSync, realpathSync } from "node:fs";
-import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join, sep } from "node:path";
 import { DndError, invalidArgument } from "@dnd/api";
 import { type Pacer, Semaphore } from "@dnd/async";
@@ -18,7 +18,6 @@ import { directorySize } from "../../directory/directory_size.ts";
 import {
   createDirectories,
   PRIVATE_DIRECTORY_MODE,
-  readInto,
   syncDirectory,
 } from "../../directory/durable_files.ts";
 import { SNAPSHOTS_DIRECTORY } from "../../directory/store_directory.ts";
@@ -210,7 +209,7 @@ async function readVerified(
   ring: BufferRing,
   pacer: Pacer,
 ): Promise<Buffer> {
-  const content = await readInto(ring, join(directory, name));
+  const content = await readFile(join(directory, name), { buffer: (bytes) => ring.next(bytes) });
   await verifyFile(name, content, pacer);
   return content;
 }
