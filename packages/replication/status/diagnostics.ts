@@ -168,12 +168,8 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
       const response = await rpc.to(peer).call("Read", request, options);
       const isInSync = inSyncPartitionsOf(response).has(partition);
       const headerFor = (wanted: string) => response.headers.find((each) => each.key === wanted);
-      return {
-        id,
-        header: headerFor(key),
-        isInSync,
-        lockedAt: intentTimeOf(headerFor(registerKey)),
-      };
+      const lockedAt = intentTimeOf(headerFor(registerKey));
+      return { id, header: headerFor(key), isInSync, lockedAt };
     } catch (error) {
       return { id, error: error as Error };
     }
