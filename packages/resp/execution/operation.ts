@@ -27,7 +27,7 @@ import { JobRequester } from "./progress.ts";
 
 const ABSENT: Origin = { get: () => undefined };
 
-/** Stands in for a key that a delete has found. Its reply does not depend on the value. */
+/** Stands in for a key that exists. The reply to a delete does not depend on the value. */
 const PRESENT: Origin = { get: () => new Unloaded({ size: 0 }) };
 
 /**
@@ -89,9 +89,7 @@ function runOperation(jobs: readonly Job[], context: Context): Promise<Results> 
     return write(key, jobs, context);
   }
   if (kind === "delete" && keyspace.isAlwaysWritable === true) {
-    return keyspace
-      .delete(key, new JobRequester(jobs))
-      .then((existed) => compose(jobs, existed ? PRESENT : ABSENT, 0).result);
+    return remove(key, jobs, context);
   }
 
   const change = (current: StoredValue | undefined, now: number) => {
@@ -153,6 +151,13 @@ async function write(key: string, jobs: readonly Job[], { keyspace }: Context): 
       : keyspace.put(key, { value, contentType }, expiresAt, new JobRequester(jobs)));
   }
   return result;
+}
+
+async function remove(key: string, jobs: readonly Job[], { keyspace }: Context): Promise<Results> {
+  // Evaluate before the delete, because a job that exceeds a limit must not have changed anything.
+  const { changes, result } = compose(jobs, PRESENT, 0);
+  const wasAbsent = changes.size > 0 && !(await keyspace.delete(key, new JobRequester(jobs)));
+  return wasAbsent ? compose(jobs, ABSENT, 0).result : result;
 }
 
 async function transact(

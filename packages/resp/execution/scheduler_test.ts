@@ -158,6 +158,19 @@ describe("Scheduler", () => {
       });
     });
 
+    it("deletes nothing for a block whose replies do not fit into memory", async () => {
+      const host = new MemoryHost();
+      host.keyspace.isAlwaysWritable = true;
+      await connect(host)("SET k 1");
+      let reservationCount = 0;
+      const send = connect(host, (bytes) => bytes === 0 || ++reservationCount === 1);
+
+      expect((await send("MULTI", "DEL k", "FLUSHDB", "EXEC")).at(-1)).to.match(
+        /^-OOM not applied/,
+      );
+      expect(await connect(host)("GET k")).to.deep.equal(["$1 1"]);
+    });
+
     it("combines updates with each other and with later reads, but with no SET", async () => {
       const { operations } = await run("SET k 1", "INCR k", "PTTL k", "INCR k", "SET k 1", "GET k");
 
