@@ -73,7 +73,7 @@ function takeSameKind(jobs: readonly Job[]): readonly Job[] {
 /** Runs as many of the jobs as it can. All are of the connection that the context names. */
 function runOperation(jobs: readonly Job[], context: Context): Promise<Results> {
   const { keyspace } = context;
-  const keys = jobs.length === 1 ? (jobs[0] as Job).keys : keysOfAll(jobs);
+  const keys = keysOfAll(jobs);
   const kind = kindOf(jobs);
   const needsMajority = (job: Job) =>
     job.needsVersions || (kind === "read" && job.context.needsMajority);

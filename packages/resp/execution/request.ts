@@ -26,7 +26,8 @@ export function runRequest(
   context: Context,
   scheduler: Scheduler,
 ): Promise<JobResult> {
-  const view = plans.every(isOrdinary) ? undefined : new DatabaseView(plans, context);
+  const isOrdinary = plans.every((plan) => plan.type === "keys" && plan.isBarrier !== true);
+  const view = isOrdinary ? undefined : new DatabaseView(plans, context);
   const job = new Job(view?.keyPlans ?? (plans as KeyPlan[]), context);
   const parts = splitByKey(job);
   const excess = parts === undefined ? excessOf(job) : undefined;
@@ -60,10 +61,6 @@ export function runRequest(
   return isBarrier || (tasks.length > 0 && job.plans.length > 0)
     ? scheduler.exclusively(run)
     : run(scheduler);
-}
-
-function isOrdinary(plan: Plan): boolean {
-  return plan.type === "keys" && plan.isBarrier !== true;
 }
 
 function submit(job: Job, parts: Job[] | undefined, scheduler: Scheduler): Promise<JobResult> {

@@ -153,8 +153,7 @@ export class Session {
         this.#reportRefusals([error]);
       } else {
         cause = error;
-        reply = toErrorReply(error, {
-          mayHaveApplied: context.mayHaveApplied,
+        reply = toErrorReply(error, context, {
           isPipelined: !wasIdle || number < this.#startedCount,
           isLoading: this.#host.isLoading === true,
         });
@@ -282,11 +281,8 @@ function replyTypeOf(work: Work): ReplyType | undefined {
  */
 function toErrorReply(
   cause: unknown,
-  {
-    mayHaveApplied,
-    isPipelined,
-    isLoading,
-  }: Record<"mayHaveApplied" | "isPipelined" | "isLoading", boolean>,
+  { mayHaveApplied }: Context,
+  { isPipelined, isLoading }: { isPipelined: boolean; isLoading: boolean },
 ): ReplyError {
   const message = cause instanceof DndError ? cause.message : "Internal error; see the log";
   const label = hasCode(cause, "storage-full") ? "storage-full: " : "";
