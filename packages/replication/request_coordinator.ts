@@ -145,10 +145,8 @@ export class RequestCoordinator {
       const ended = this.#gate.runEach(request, set, path);
       set.runs.forEach((run, at) => {
         this.stats.countOperations(request, kind, run[0].key, run.length);
-        results.set(
-          run,
-          this.stats.report(request, kind, ended[at] as Promise<RunResult<unknown>>),
-        );
+        const answer = ended[at] as Promise<RunResult<unknown>>;
+        results.set(run, this.stats.report(request, kind, answer));
       });
     }
     return runs.map((run) => results.get(run) as Promise<RunResult<ResultOf<T>>>);

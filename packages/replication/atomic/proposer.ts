@@ -237,13 +237,9 @@ export class Proposer {
   }
 
   #outcomeOf(entry: Entry, results: Results, isContended: boolean): Decided {
+    const committed = new Map<string, Entry>().set(this.#key, entry);
     const contendedKeys = isContended ? new Set([this.#key]) : NO_KEYS;
-    return {
-      committed: new Map<string, Entry>().set(this.#key, entry),
-      results,
-      acked: 0,
-      contendedKeys,
-    };
+    return { committed, results, acked: 0, contendedKeys };
   }
 
   /** Whether another node has just changed the key, even if its round has not met this one. */

@@ -3,8 +3,8 @@
 // the next. A hot key therefore costs a few rounds, however busy it is.
 //
 // A transaction waits in the queues of all its keys (key_queues.ts). The commands that share a key
-// share a round (round.ts), even if they have several keys together. A counter that
-// every transaction increments would otherwise limit them to one at a time.
+// share a round (round.ts), even if they have several keys together. A counter that every
+// transaction increments would otherwise limit them to one at a time.
 //
 // A batch is fixed before its first Prepare, and all of its results wait for its commit. Its
 // updates are thus concurrent, and no client can tell that the states between them were never
@@ -91,7 +91,7 @@ export class UpdateQueue {
     return commands.map((_, position) => results[position] ?? DEFERRED);
   }
 
-  /** Has the commands decided that their callers still want once their wait has ended. */
+  /** Starts a round for the commands that their callers still want once their wait has ended. */
   #run(batch: Batch): Promise<BatchResults> {
     return this.#admit(batch, () =>
       this.#rounds.decideRest(batch.commands, refusalsOf(batch, "start"), batch.signal),

@@ -210,9 +210,7 @@ export class ConcurrencyLimits {
     // Look the size up within the share of a small round, which most rounds then simply keep.
     let bulkhead = this.#rounds.small;
     let share = { bytes: REQUEST_BYTES, claim };
-    if (!bulkhead.tryAcquire(share)) {
-      await bulkhead.acquire(share);
-    }
+    await bulkhead.acquire(share);
 
     try {
       const needed = this.#shareOf(size, await size.measureValue());

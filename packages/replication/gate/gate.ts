@@ -88,9 +88,7 @@ export class Gate {
     };
   }
 
-  /**
-   * Runs an access that ends as a whole. It settles by the deadline, although the work may go on.
-   */
+  /** Runs an access that ends as a whole. It settles by the deadline, but the work may go on. */
   run<T>(
     request: ClientRequest,
     access: KeyAccess,

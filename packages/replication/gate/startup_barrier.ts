@@ -17,9 +17,7 @@ const DISCOVERY_MS = 2_000;
  */
 const SETTLING_MS = 2_000;
 
-/**
- * The longest time for which the barrier retries requests. A longer startup counts as an outage.
- */
+/** For how long the barrier retries requests at most. A longer startup counts as an outage. */
 const MAX_STARTUP_MS = 30_000;
 
 /** What the barrier needs to know of the node's startup. */
@@ -129,9 +127,7 @@ export class StartupBarrier {
     this.#resumeAll();
   }
 
-  /**
-   * From now on, fails a request with `reason` if it would have to wait or the barrier has closed.
-   */
+  /** From now on, fails a request with `reason` if it would wait or the barrier has closed. */
   stopWaiting(reason: Error): void {
     this.#closeReason = reason;
     this.#resumeAll();

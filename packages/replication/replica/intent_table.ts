@@ -48,9 +48,7 @@ export class IntentTable {
     return oldest === undefined ? 0 : performance.now() - oldest.since;
   }
 
-  /**
-   * Finds the intents from before the start. It may find some that have been replaced meanwhile.
-   */
+  /** Finds the intents from before the start. Some may have been replaced meanwhile. */
   async load(signal?: AbortSignal): Promise<void> {
     for await (const page of this.#reader.scanInternalEntries()) {
       signal?.throwIfAborted();

@@ -17,9 +17,7 @@ import { finishProposal } from "../proposer_node.ts";
 const CHECK_INTERVAL_MS = 200;
 const LOAD_RETRY_DELAY_MS = 5_000;
 
-/**
- * A transaction whose coordinator is alive needs a few round trips, or else says so in its intents.
- */
+/** A transaction with a live coordinator needs a few round trips, or says so in its intents. */
 const MAX_INTENT_AGE_MS = 1_000;
 
 /**
@@ -30,9 +28,7 @@ const MAX_INTENT_AGE_MS = 1_000;
 const MAX_WATCHED_INTENTS = 2_000;
 const RESOLUTION_MS = 0.5;
 
-/**
- * Each replica of a key waits this much longer than the previous one, so that few rounds compete.
- */
+/** Each replica of a key waits this much longer than the previous one, so few rounds compete. */
 const STAGGER_MS = 200;
 
 const ROUND_TIMEOUT_MS = 30_000;
@@ -105,9 +101,7 @@ export class IntentWatchdog {
     }
   }
 
-  /**
-   * Returns the first intent of each transaction, and the others unless it is too early for them.
-   */
+  /** Returns the first intent of each transaction, and the others once their time has come. */
   #findWatched(now: number): [key: string, held: HeldIntent][] {
     const { held } = this.#context.intents;
     const records = new Set<string>();
@@ -141,8 +135,7 @@ export class IntentWatchdog {
     const context = this.#context;
     const { intents, settler } = context;
     await intents.verify(key);
-    // Wait before the Prepare, which would disturb a slow coordinator that is still placing its
-    // intents.
+    // Wait before the Prepare, which would disturb a slow coordinator still placing its intents.
     if (intents.held.get(key) === held) {
       await settler.awaitEnd(held.intent, signal);
       const { record } = held.intent;

@@ -102,8 +102,7 @@ export class RecordSettler implements Settler {
     const send = (signal: AbortSignal) => {
       const replicas = this.#replicasFor(signal);
       const tombstone = tombstoneFor(record, ballotOfRecord(record));
-      // The tombstone goes last, or others would replace the intents before their resolutions
-      // arrive.
+      // The tombstone goes last, or others would replace intents whose resolutions are on the way.
       const sends = [
         ...resolutions.map((each) => () => replicas.poll(each)),
         () => Promise.all(replicas.store([tombstone])),
@@ -116,9 +115,7 @@ export class RecordSettler implements Settler {
     withTimeout(send, { timeoutMs }).then(forget, forget);
   }
 
-  /**
-   * Looks for the record's tombstone for as long as the intent asks, and then forces the outcome.
-   */
+  /** Looks for the record's tombstone for as long as the intent asks, then forces the outcome. */
   async #awaitEnd(intent: Intent, signal: AbortSignal): Promise<void> {
     const { record } = intent;
     const replicas = this.#replicasFor(signal);

@@ -208,9 +208,7 @@ export function checkSizes(found: readonly Found[]): number {
   return bytes;
 }
 
-/**
- * The record names each key that exists. A round would count them only after placing its intents.
- */
+/** The record names each key that exists. A round would count them only once it has intents. */
 function checkNames(found: readonly Found[]): void {
   const bytes = found.reduce((sum, { record }) => sum + Buffer.byteLength(record?.key ?? ""), 0);
   if (bytes > MAX_DECISION_BYTES) {

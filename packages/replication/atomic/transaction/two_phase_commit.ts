@@ -162,8 +162,7 @@ export class TwoPhaseCommit {
     const { clock, settler, shrinker } = this.#node;
     const { record } = intent;
 
-    // 2. Place the intents, and 3. evaluate. Do not await anything between that and the decision. A
-    //    command
+    // 2. Place the intents, and 3. evaluate. Await nothing between that and the decision. A command
     // could time out meanwhile and be reported as `not-applied`, although it will be decided.
     let evaluation: Evaluation | undefined;
     let assertNoAwait;
