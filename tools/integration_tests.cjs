@@ -46,7 +46,7 @@ const PACKAGE_FILES = [
   "server/redis/renewal",
   "server/redis/topology",
   "server/services/audit*",
-  "server/services/backup",
+  "server/services/backup/backup",
   "server/services/list",
   "server/services/watch/watch",
   "store/incoming_snapshot",

@@ -1,4 +1,5 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { globSync, readdirSync, readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect } from "chai";
@@ -26,4 +27,17 @@ describe("npm test", () => {
       expect(nx.includedScripts).to.deep.equal([]);
     });
   }
+});
+
+describe("npm run test:integration", () => {
+  it("lists only files that exist, so that a moved test keeps running for every commit", () => {
+    const config = createRequire(import.meta.url)("../integration_tests.cjs") as {
+      spec: string[];
+      ignore: string[];
+    };
+    const isStale = (pattern: string) =>
+      globSync(pattern, { cwd: join(PACKAGES, "..") }).length === 0;
+
+    expect([...config.spec, ...config.ignore].filter(isStale)).to.deep.equal([]);
+  });
 });
