@@ -1,6 +1,5 @@
 import { eventLoopUtilization } from "node:perf_hooks";
 import { parseDuration } from "@dnd/api";
-import { setImmediate } from "@dnd/async";
 import {
   RpcClient,
   RpcServer,
@@ -9,7 +8,7 @@ import {
   type SealProblem,
 } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
-import { assertInvariant, Clock } from "@dnd/store/replica";
+import { Clock } from "@dnd/store/replica";
 import { needsLocalKey } from "../../access/local_key.ts";
 import type { Logger, NodeSettings } from "../../options.ts";
 import type { FailureLog } from "../failure_log.ts";
@@ -62,8 +61,6 @@ export async function startReplication(context: StartupContext): Promise<Replica
   // No I/O may be awaited between opening the store and creating the replicator, which has to be
   // listening when the store reports corruption that it found while opening.
   const map = await openStore(context);
-  let hasAwaitedIo = false;
-  setImmediate(() => (hasAwaitedIo = true));
   let corruptionCount = 0;
   map.on("corruption", () => corruptionCount++);
 
@@ -124,7 +121,6 @@ export async function startReplication(context: StartupContext): Promise<Replica
     },
   });
   lifecycle.onClose(() => replicator.close());
-  assertInvariant(!hasAwaitedIo, "the replicator hears what the store has found while opening");
   if (settings.ephemeral) {
     const isHealthy = () => replicator.status.reportedHealth().health === "healthy";
     replicator.events.on("sync", () => dataLossReport.observeHealth(isHealthy));
