@@ -1,5 +1,4 @@
-import type { ClusterInfo, Ring } from "@dnd/api";
-import type { IssueCode } from "@dnd/client";
+import type { ClusterInfo, IssueCode, Ring } from "@dnd/api";
 import { formatNames } from "../../shared/format.ts";
 import { reportersOf } from "../cluster_stats.ts";
 
