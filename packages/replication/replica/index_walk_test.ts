@@ -3,7 +3,7 @@ import { internalKey, partitionOf, positionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import { MemoryLevel } from "memory-level";
-import { at, StaticCluster } from "../_test_utils.ts";
+import { at, StaticCluster, WITHOUT_CACHE } from "../_test_utils.ts";
 import { count } from "../coordinator/ranges/count.ts";
 import { list } from "../coordinator/ranges/list.ts";
 import { scan, type ScanResult } from "../coordinator/ranges/scan.ts";
@@ -113,7 +113,8 @@ describe("Reads among many tombstones and registers", () => {
   let read: { rows: number; bytes: number };
 
   before(async () => {
-    cluster = await StaticCluster.create(1);
+    // A cache would load the index in the background, and those reads would count too.
+    cluster = await StaticCluster.create(1, 3, WITHOUT_CACHE);
     const { map } = cluster.node(0);
     const store = (keys: string[], value?: Uint8Array) =>
       map.merge(keys.map((key) => ({ ...createEntry({ key: "any" }, Date.now()), key, value })));
