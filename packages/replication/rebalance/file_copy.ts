@@ -43,15 +43,16 @@ export function isWorthwhile(
 }
 
 /**
- * Returns the partitions that a member on this node's host has instead, although it is gone. Two
+ * Returns the partitions that this node is about to get from a member on its host that is gone. Two
  * members on one host split a replica, so a replacement has only half until the other is forgotten.
+ * The rest is then assigned to it, but its bootstrap starts only in the next cycle.
  */
 async function findInherited(context: NodeContext, signal: AbortSignal): Promise<number[]> {
   const { placement, rpc } = context;
-  const { host } = placement.self;
-  const unassigned = ALL_PARTITIONS.filter((partition) => !placement.isAssigned(partition));
+  const { self, states } = placement;
+  const absent = ALL_PARTITIONS.filter((partition) => states.stateOf(partition) === "absent");
   const inherit = async (peer: Peer) => {
-    const held = unassigned.filter((each) => placement.preferenceList(each).includes(peer.id));
+    const held = absent.filter((each) => placement.preferenceList(each).includes(peer.id));
     if (held.length === 0 || !peer.isAlive) {
       return held;
     }
@@ -60,8 +61,9 @@ async function findInherited(context: NodeContext, signal: AbortSignal): Promise
     return probe.then(() => []).catch(() => held);
   };
 
-  const neighbours = placement.peers.filter((peer) => host !== undefined && peer.host === host);
-  return [...new Set((await Promise.all(neighbours.map(inherit))).flat())];
+  const assigned = absent.filter((partition) => placement.isAssigned(partition));
+  const neighbours = placement.peers.filter(({ host }) => host !== undefined && host === self.host);
+  return [...new Set(assigned.concat(...(await Promise.all(neighbours.map(inherit)))))];
 }
 
 export class FileCopy {

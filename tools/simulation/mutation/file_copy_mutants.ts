@@ -87,6 +87,12 @@ export const FILE_COPY_MUTANTS: Record<string, Mutant> = {
     replacement: "",
     caughtBy: "files-after-gaining-partitions",
   },
+  "files: the partitions of a predecessor that has just been forgotten do not count": {
+    file: FILE_COPY,
+    original: "placement.isAssigned(partition)",
+    replacement: "false",
+    caughtBy: "files-after-forgotten-predecessor",
+  },
   "files: the sessions of a partition that has just been assigned do not wait": {
     file: "replication/rebalance/bulk_copy.ts",
     original: "this.#context.placement.isAssigned(partition)",

@@ -145,6 +145,34 @@ export const FILE_COPY_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    id: "files-after-forgotten-predecessor",
+    title: "fetches files if a node's predecessor on its host is forgotten just before it chooses",
+    size: 3,
+    replicationFactor: 3,
+    hosts: ["a", "b", "c"],
+    copyMethod: "files",
+    async run(cluster, [lost]) {
+      await seedKeys(cluster, KEY_COUNT);
+      lost.crash();
+      const receiver = cluster.addNode({ host: lost.host });
+      await receiver.start();
+      const choice = Promise.withResolvers<number>();
+      let isChoosing = false;
+      receiver.map.disk.availableBytes = () => {
+        isChoosing = true;
+        return choice.promise;
+      };
+      await awaitThat("the new node asks for its free space", () => isChoosing);
+
+      cluster.removeNode(lost);
+      await awaitThat("it forgets its predecessor", () => receiver.peers.length === 2);
+      choice.resolve(Infinity);
+
+      await assertFilled(cluster);
+      await assertResult(receiver, /^installed$/);
+    },
+  },
+  {
     id: "files-sizes-asked-once",
     title: "does not ask a small peer for its size in every cycle of a bootstrap",
     size: 1,
