@@ -120,16 +120,6 @@ describe("IncomingSnapshot", () => {
     expect([target.size, target.tombstoneCount]).to.deep.equal([2, 1]);
   });
 
-  it("drops the Bloom filter of a bulk load, which would hide the new keys", async () => {
-    const load = { partitions: [partitionOf("copied")], keyCount: 100 };
-    await target.writer.withBulkLoad(load, async (scanned) => {
-      await scanned;
-      await install();
-      await target.set("copied", "again");
-    });
-    await expectExactDigests(target);
-  });
-
   describeWithBothReadPaths("under load", () => {
     it("fails no read, and keeps every write, delete and purge", () =>
       withRandom(async (random) => {

@@ -166,13 +166,8 @@ export class BulkCopy {
   }
 
   async #run(pass: CopyPass, task: Task, signal: AbortSignal): Promise<void> {
-    const { partitions, keysPerPartition } = pass;
-    // Size the bulk load's key filter for the expected values plus the local tombstones. The copy
-    // brings no tombstones, but the filter also holds those that are already stored.
-    const keyCount = keysPerPartition * partitions.length + this.#context.map.tombstoneCount;
-    const load = { partitions, keyCount };
     try {
-      await this.#context.map.writer.withBulkLoad(load, () => this.#copy(pass, task, signal));
+      await this.#copy(pass, task, signal);
     } catch (error) {
       this.#failedSourceId = pass.source.id;
       task.error = error as Error;

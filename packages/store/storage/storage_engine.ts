@@ -5,7 +5,7 @@
 //     RecordCache          the records in memory, shared by both paths
 //     CacheLoader          fills that cache in the background
 //     PrefixCache          the keys of recently scanned prefixes
-//     IndexScanner         scans that prove which keys are absent, for that cache and for commits
+//     IndexScanner         scans that prove which keys are absent, for that cache
 //     GarbageCollector     expiry and tombstone purging
 //     Scrubber             the background search for corruption
 //     Snapshots            copies of the files, for backups and new replicas
@@ -56,7 +56,6 @@ export class StorageEngine {
   readonly maintenance: Maintenance;
   /** Receives each commit's changes. A change that bypasses this advances the digests' epoch. */
   onWritten: ((changes: KeyChange[]) => void) | undefined;
-  readonly #index: IndexLookup;
   readonly #garbageCollector: GarbageCollector;
   readonly #scrubber: Scrubber;
   readonly #events: EventEmitter<MapEvents>;
@@ -121,7 +120,6 @@ export class StorageEngine {
       betweenCommits,
       onMismatch: (partitions) => this.#reportIndexMismatch(partitions),
     });
-    this.#index = new IndexLookup(database, { scanner, digestTracker: this.digestTracker });
     this.prefixCache = new PrefixCache(this.reader, this.digestTracker);
 
     this.writer = new GroupCommit(database, {
@@ -130,7 +128,7 @@ export class StorageEngine {
       keyCounter: this.keyCounter,
       digestTracker: this.digestTracker,
       clock,
-      index: this.#index,
+      index: new IndexLookup(database, this.digestTracker),
       isIndexReliable,
       onReopened: () => {
         this.#discardDerivedState({ cause: "reopen" });
@@ -263,7 +261,6 @@ export class StorageEngine {
   /** Discards the in-memory state derived from the rows, after a change outside a commit. */
   #discardDerivedState(change: RowChange): void {
     this.cache.clear();
-    this.#index.dropFilter();
     if (change.cause !== "loss") {
       this.#mismatchedPartitions.clear();
     }

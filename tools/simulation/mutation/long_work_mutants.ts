@@ -62,18 +62,6 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     replacement: "Math.max(bySize, 0)",
     caughtBy: "copy-from-removed-member",
   },
-  "the filter of a bulk load misses concurrent writes": {
-    file: "store/storage/group_commit.ts",
-    original: "this.#index.recordWrite(change.key);",
-    replacement: "",
-    caughtBy: "deletes-during-copy",
-  },
-  "the filter of a bulk load misses the existing keys": {
-    file: "store/storage/index_lookup.ts",
-    original: "headers.forEach(({ key }) => filter.add(key));",
-    replacement: "",
-    caughtBy: "copy-receiver-crashes",
-  },
   "a transfer of tombstones pulls by key": {
     file: "replication/replica/version_pages.ts",
     original: "versions: headers.filter(hasValue), tombstones,",
