@@ -1,4 +1,4 @@
-// Chooses how a batch of commands is decided, and hands each command its result:
+// Fits a batch of commands into a round, chooses how that is decided, and hands out the results:
 //
 //     one key, probably unchanged    a quorum read          read_only_update.ts
 //     one key                        Paxos                  proposer.ts
@@ -25,15 +25,27 @@ import { TwoPhaseCommit } from "./transaction/two_phase_commit.ts";
 
 /** The part of a request's trace (gate/client_request.ts) that a round reports to. */
 export interface RoundTrace extends IntentWaitTrace {
+  /** Records that an update has joined the queue of its key, behind this many others. */
+  recordQueuePosition?(position: number): void;
   /** Records that an update starts over, because its round has lost to another node's. */
   recordConflict?(): void;
   /** Records the size of a value that the request has sent, read or updated. */
   recordValue?(bytes: number): void;
 }
 
+/** What a command needs of its client's request (gate/client_request.ts). */
+export interface Requester {
+  readonly trace: RoundTrace | undefined;
+  /** Is called when the command has stopped waiting. It throws to refuse the command. */
+  start(): void;
+  /** Like `start`, before the command joins an overloaded queue. */
+  shedIfRetryable(): void;
+}
+
 export interface RoundCommand extends PendingUpdate {
   readonly keys: readonly string[];
-  readonly trace: RoundTrace | undefined;
+  readonly bytes: number;
+  readonly requester: Requester;
   /** The proposer of its round, once that has begun. */
   proposer: Proposer | TwoPhaseCommit | undefined;
 }
@@ -43,30 +55,58 @@ export interface CommittedResult extends CommandResult {
   round: Omit<Decided, "results">;
 }
 
-export type BatchResults = ItemResult<CommittedResult>[];
+type BatchResults = ItemResult<CommittedResult>[];
+
+/** Commands that have left the queues of their keys together. */
+export interface Batch {
+  readonly commands: readonly RoundCommand[];
+  /** Each key once. */
+  readonly keys: readonly string[];
+  readonly signal: AbortSignal;
+}
+
+/** Starts the round of a batch once the node has the memory for it. */
+type AdmitRound = (batch: Batch, round: () => Promise<BatchResults>) => Promise<BatchResults>;
+
+/** A shared round with more keys looks up the sizes of their values before it loads them. */
+const MAX_SMALL_ROUND_KEYS = 32;
 
 export class Rounds {
   readonly #context: NodeContext;
   readonly #node: ProposerNode;
+  readonly #admit: AdmitRound;
 
-  constructor(context: NodeContext) {
+  constructor(context: NodeContext, admit: AdmitRound) {
     this.#context = context;
     this.#node = proposerNodeOf(context);
+    this.#admit = admit;
   }
 
-  /** Counts the first commands whose values fit into one round. */
-  async countThatFit(
-    commands: readonly RoundCommand[],
-    keys: readonly string[],
-    signal: AbortSignal,
-  ): Promise<number> {
+  run(commands: readonly RoundCommand[], signal: AbortSignal): Promise<BatchResults> {
+    const batch = batchOf(commands, signal);
+    return commands.length > 1 && batch.keys.length > MAX_SMALL_ROUND_KEYS
+      ? this.#runThoseThatFit(batch)
+      : this.#start(batch);
+  }
+
+  /** Defers the commands that a round would defer only after placing intents on their keys. */
+  async #runThoseThatFit({ commands, keys, signal }: Batch): Promise<BatchResults> {
     const sizes = await measureValues(this.#context, keys, signal);
     const sizeByKey = new Map(keys.map((key, at) => [key, sizes[at]]));
-    return countThatFit(commands, (key) => sizeByKey.get(key) ?? 0);
+    const count = countThatFit(commands, (key) => sizeByKey.get(key) ?? 0);
+    const results = await this.#start(batchOf(commands.slice(0, count), signal));
+    return commands.map((_, position) => results[position] ?? DEFERRED);
+  }
+
+  /** Starts a round for the commands that their callers still want once their wait has ended. */
+  #start(batch: Batch): Promise<BatchResults> {
+    return this.#admit(batch, () =>
+      this.#decideRest(batch.commands, refusalsOf(batch, "start"), batch.signal),
+    );
   }
 
   /** Decides the commands that have no failure. */
-  decideRest(
+  #decideRest(
     commands: readonly RoundCommand[],
     failures: readonly (Error | undefined)[],
     signal: AbortSignal,
@@ -86,7 +126,7 @@ export class Rounds {
 
   async #decide(commands: readonly RoundCommand[], signal: AbortSignal): Promise<BatchResults> {
     const onIntentWait = (key: string, ended: Promise<unknown>) =>
-      commands.forEach(({ trace }) => trace?.recordIntentWait?.(key, ended));
+      commands.forEach(({ requester }) => requester.trace?.recordIntentWait?.(key, ended));
     const trace = { recordIntentWait: onIntentWait };
     const replicas = new Strict(this.#context, { level: "quorum", signal, trace });
     const keys = keysOfAll(commands);
@@ -110,13 +150,13 @@ export class Rounds {
     } catch (error) {
       // If only some keys have failed, start the other commands again in the same batch. In a new
       // one, they could meet newcomers with such keys forever.
-      return this.decideRest(commands, failuresOf(commands, error), signal);
+      return this.#decideRest(commands, failuresOf(commands, error), signal);
     }
   }
 
   #recordConflict(commands: readonly RoundCommand[]): void {
-    for (const { request, trace } of commands) {
-      trace?.recordConflict?.();
+    for (const { request, requester } of commands) {
+      requester.trace?.recordConflict?.();
       if ("steps" in request) {
         this.#context.events.emit("transactionConflict");
       }
@@ -126,7 +166,9 @@ export class Rounds {
   #resultsOf(commands: readonly RoundCommand[], round: Decided): BatchResults {
     const addSize = (sum: number, key: string) =>
       sum + (round.committed.get(key)?.value?.length ?? 0);
-    commands.forEach(({ keys, trace }) => trace?.recordValue?.(keys.reduce(addSize, 0)));
+    for (const { keys, requester } of commands) {
+      requester.trace?.recordValue?.(keys.reduce(addSize, 0));
+    }
 
     return round.results.map((result) => {
       if (result.status === "deferred") {
@@ -140,6 +182,25 @@ export class Rounds {
       return { status, outcome, entry, round };
     });
   }
+}
+
+/** Asks the request of each command whether to go on. */
+export function refusalsOf(
+  { commands }: Batch,
+  question: "start" | "shedIfRetryable",
+): (Error | undefined)[] {
+  return commands.map(({ requester }) => {
+    try {
+      requester[question]();
+      return undefined;
+    } catch (error) {
+      return error as Error;
+    }
+  });
+}
+
+function batchOf(commands: readonly RoundCommand[], signal: AbortSignal): Batch {
+  return { commands, keys: keysOfAll(commands), signal };
 }
 
 /**

@@ -18,7 +18,8 @@ import type { UpdateGuard } from "./change.ts";
 import { reportsWrite } from "./evaluate.ts";
 import { toUpdateRequest } from "./operations.ts";
 import { keyedSendOf } from "./recorded_response.ts";
-import type { Requester, UpdateQueue } from "./update_queue.ts";
+import type { Requester } from "./round.ts";
+import type { UpdateQueue } from "./update_queue.ts";
 
 /** What an update needs of the gate's ticket (gate/ticket.ts). */
 export interface UpdateTicket extends UpdateGuard {

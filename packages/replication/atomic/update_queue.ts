@@ -10,116 +10,38 @@
 // updates are thus concurrent, and no client can tell that the states between them were never
 // stored.
 import { DndError, hasCode } from "@dnd/api";
-import { DEFERRED } from "@dnd/async";
-import type { NodeContext } from "../context.ts";
-import { type Command, keysOf, keysOfAll } from "./evaluate.ts";
+import { type Command, keysOf } from "./evaluate.ts";
 import { KeyQueues, type QueuedItem } from "./key_queues.ts";
-import {
-  type BatchResults,
-  type CommittedResult,
-  type RoundCommand,
-  Rounds,
-  type RoundTrace,
-} from "./round.ts";
+import type { CommittedResult, Requester, RoundCommand, Rounds } from "./round.ts";
 
-/** What a command needs of its client's request (gate/client_request.ts). */
-export interface Requester {
-  readonly trace: (RoundTrace & { recordQueuePosition?(position: number): void }) | undefined;
-  /** Is called when the command has stopped waiting. It throws to refuse the command. */
-  start(): void;
-  /** Like `start`, before the command joins an overloaded queue. */
-  shedIfRetryable(): void;
-}
-
-interface QueuedCommand extends RoundCommand, QueuedItem {
-  readonly requester: Requester;
-}
-
-/** Commands that have left the queues of their keys together. */
-export interface Batch {
-  readonly commands: readonly QueuedCommand[];
-  /** Each key once. */
-  readonly keys: readonly string[];
-  readonly signal: AbortSignal;
-}
-
-/** Starts the round of a batch once the node has the memory for it. */
-type AdmitRound = (batch: Batch, round: () => Promise<BatchResults>) => Promise<BatchResults>;
-
-/** A shared round with more keys looks up the sizes of their values before it loads them. */
-const MAX_SMALL_ROUND_KEYS = 32;
+type QueuedCommand = RoundCommand & QueuedItem;
 
 /** The updates that this node coordinates, with one queue for each key that has any. */
 export class UpdateQueue {
-  readonly #rounds: Rounds;
-  readonly #admit: AdmitRound;
-  readonly #queues = new KeyQueues((commands: QueuedCommand[], signal) =>
-    this.#runBatch(batchOf(commands, signal)),
-  );
+  readonly #queues: KeyQueues<QueuedCommand, CommittedResult>;
 
-  constructor(context: NodeContext, admit: AdmitRound) {
-    this.#rounds = new Rounds(context);
-    this.#admit = admit;
+  constructor(rounds: Rounds) {
+    this.#queues = new KeyQueues((commands, signal) => rounds.run(commands, signal));
   }
 
   /** @throws {DndError} with the outcome `unknown` if the update may still take effect */
   submit(request: Command, signal: AbortSignal, requester: Requester): Promise<CommittedResult> {
-    const { trace } = requester;
     const keys = keysOf(request);
     const aheadCount = keys.reduce((most, key) => Math.max(most, this.#queues.countOf(key)), 0);
     if (aheadCount > 0) {
-      trace?.recordQueuePosition?.(aheadCount);
+      requester.trace?.recordQueuePosition?.(aheadCount);
     }
 
     const bytes = request.inputBytes ?? 0;
-    const command = { request, keys, bytes, signal, requester, trace, proposer: undefined };
+    const command = { request, keys, bytes, signal, requester, proposer: undefined };
     return this.#queues.add(command).catch((cause: unknown) => {
       throw withOutcome(cause, command);
     });
   }
-
-  #runBatch(batch: Batch): Promise<BatchResults> {
-    return batch.commands.length > 1 && batch.keys.length > MAX_SMALL_ROUND_KEYS
-      ? this.#runThoseThatFit(batch)
-      : this.#run(batch);
-  }
-
-  /** Defers the commands that a round would defer only after placing intents on their keys. */
-  async #runThoseThatFit({ commands, keys, signal }: Batch): Promise<BatchResults> {
-    const count = await this.#rounds.countThatFit(commands, keys, signal);
-    const results = await this.#run(batchOf(commands.slice(0, count), signal));
-    return commands.map((_, position) => results[position] ?? DEFERRED);
-  }
-
-  /** Starts a round for the commands that their callers still want once their wait has ended. */
-  #run(batch: Batch): Promise<BatchResults> {
-    return this.#admit(batch, () =>
-      this.#rounds.decideRest(batch.commands, refusalsOf(batch, "start"), batch.signal),
-    );
-  }
-}
-
-/** Asks the request of each command whether to go on. */
-export function refusalsOf(
-  { commands }: Batch,
-  question: "start" | "shedIfRetryable",
-): (Error | undefined)[] {
-  return commands.map(({ requester }) => {
-    try {
-      requester[question]();
-      return undefined;
-    } catch (error) {
-      return error as Error;
-    }
-  });
-}
-
-function batchOf(commands: readonly QueuedCommand[], signal: AbortSignal): Batch {
-  return { commands, keys: keysOfAll(commands), signal };
 }
 
 /** Returns the error of a command, which says whether it may still take effect. */
-function withOutcome(cause: unknown, command: QueuedCommand): unknown {
+function withOutcome(cause: unknown, command: RoundCommand): unknown {
   const { request, signal, proposer } = command;
   const isInDoubt = proposer?.mayTakeEffect(command) === true;
   const outcome = isInDoubt ? "unknown" : "not-applied";

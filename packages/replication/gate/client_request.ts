@@ -56,8 +56,6 @@ export interface NetworkClient {
 export interface RequestTrace extends RoundTrace {
   /** Records that the request has left a queue. The time until the last call counts as queued. */
   recordStart(): void;
-  /** Records that an update has joined the queue of its key, behind this many others. */
-  recordQueuePosition?(position: number): void;
 }
 
 /** Options of {@linkcode ClientRequest}. */

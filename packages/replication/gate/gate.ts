@@ -21,6 +21,7 @@
 import { type ConsistencyLevel, DEADLINE_GRACE_MS, DEFAULT_TIMEOUT_MS, DndError } from "@dnd/api";
 import { MAX_QUEUED_ITEMS, nextIteration, performance, SharedDeadlines, sleep } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
+import { Rounds } from "../atomic/round.ts";
 import { UpdateQueue } from "../atomic/update_queue.ts";
 import type { NodeContext } from "../context.ts";
 import type { Run } from "../coordinator/operation.ts";
@@ -82,8 +83,8 @@ export class Gate {
       events,
       limits: this.#limits,
       overdue: new OverdueWrites(map, pauses, (key, since) => wasCutOff(context, key, since)),
-      updates: new UpdateQueue(context, (batch, round) =>
-        runWithShare(context, this.#limits, batch, round),
+      updates: new UpdateQueue(
+        new Rounds(context, (batch, round) => runWithShare(context, this.#limits, batch, round)),
       ),
     };
   }

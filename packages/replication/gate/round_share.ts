@@ -1,6 +1,5 @@
 // The share of memory that a round takes for all its commands, after they have left their queues.
-import { measureValues } from "../atomic/round.ts";
-import { type Batch, refusalsOf } from "../atomic/update_queue.ts";
+import { type Batch, measureValues, refusalsOf } from "../atomic/round.ts";
 import type { NodeContext } from "../context.ts";
 import { isAnyBlocked } from "./blocked.ts";
 import type { Claim } from "./bulkhead.ts";

@@ -32,7 +32,7 @@ const MIN_COPY_PAGE = { entries: 500, bytes: 256 * 1024 };
 const INITIAL_CONCURRENCY = 4;
 const MAX_CONCURRENCY = 64;
 
-interface Batch {
+interface EntryPage {
   entries: Entry[];
   /** The values that are withheld from `entries`, because damage may have revealed them. */
   suspects: Entry[];
@@ -52,7 +52,7 @@ export async function readBatch(
   context: Pick<ReplicaContext, "map" | "placement">,
   keys: readonly string[],
   { allowUnreadable }: { allowUnreadable?: boolean | undefined } = {},
-): Promise<Batch> {
+): Promise<EntryPage> {
   const { map } = context;
   const isSuspect = trackSuspects(context);
   const limit = Math.min(keys.length, MAX_MESSAGE_ENTRIES);
@@ -64,7 +64,7 @@ export async function readBatch(
   let concurrency = INITIAL_CONCURRENCY;
   let expectedBytes = 1;
 
-  const toBatch = (): Batch => ({
+  const toPage = (): EntryPage => ({
     entries: entries.filter((entry) => !isSuspect(entry)),
     suspects: entries.filter(isSuspect),
     remainingKeys: keys.slice(keysRead).filter((key) => !unreadable.has(key)),
@@ -78,7 +78,7 @@ export async function readBatch(
       bytes += size;
       expectedBytes = Math.max(expectedBytes, size);
       if (bytes > MAX_MESSAGE_BYTES && entries.length > 0) {
-        return toBatch();
+        return toPage();
       }
       if (entry !== undefined) {
         entries.push(withHandoffGrace(context, entry));
@@ -92,7 +92,7 @@ export async function readBatch(
     concurrency = Math.min(MAX_CONCURRENCY, expectedToFit);
     expectedBytes = Math.ceil(expectedBytes / 2);
   }
-  return toBatch();
+  return toPage();
 }
 
 /**

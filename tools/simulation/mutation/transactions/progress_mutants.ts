@@ -22,7 +22,7 @@ export const PROGRESS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "transactions: the rest of a shared round joins the next one if a key fails": {
     file: "replication/atomic/round.ts",
-    original: "this.decideRest(commands, failuresOf(commands, error), signal)",
+    original: "this.#decideRest(commands, failuresOf(commands, error), signal)",
     replacement: "failuresOf(commands, error).map((failure) => failure ?? DEFERRED)",
     caughtBy: "transaction-stream-of-unavailable-keys",
   },
@@ -57,7 +57,7 @@ export const PROGRESS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "transaction-large-values",
   },
   "transactions: a shared round takes more keys than it can decide": {
-    file: "replication/atomic/update_queue.ts",
+    file: "replication/atomic/round.ts",
     original: "keys.length > MAX_SMALL_ROUND_KEYS",
     replacement: "false",
     caughtBy: "transaction-shared-round-of-large-values",
