@@ -43,9 +43,9 @@ export function isWorthwhile(
 }
 
 /**
- * Returns the partitions that this node is about to get from a member on its host that is gone. Two
- * members on one host split a replica, so a replacement has only half until the other is forgotten.
- * The rest is then assigned to it, but its bootstrap starts only in the next cycle.
+ * Returns the partitions that this node is about to get: those assigned to it since the cycle has
+ * begun, and those of a member on its host that is gone. Two members on one host split a replica,
+ * so a replacement has only half until the other is forgotten.
  */
 async function findInherited(context: NodeContext, signal: AbortSignal): Promise<number[]> {
   const { placement, rpc } = context;

@@ -40,7 +40,7 @@ export interface SourceSize {
   recordCount: number;
   partitionCount: number;
   wantedCount: number;
-  /** The partitions that this node is to inherit from a predecessor on its host. Default: 0. */
+  /** The partitions that this node is about to get, as from a predecessor. Default: 0. */
   inheritedCount?: number;
 }
 

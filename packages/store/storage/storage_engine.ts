@@ -5,7 +5,7 @@
 //     RecordCache          the records in memory, shared by both paths
 //     CacheLoader          fills that cache in the background
 //     PrefixCache          the keys of recently scanned prefixes
-//     IndexScanner         scans that prove which keys are absent, for that cache
+//     IndexScanner         scans that prove which keys are absent, for the record cache
 //     GarbageCollector     expiry and tombstone purging
 //     Scrubber             the background search for corruption
 //     Snapshots            copies of the files, for backups and new replicas

@@ -156,6 +156,8 @@ export const FILE_COPY_SCENARIOS: readonly Scenario[] = [
       lost.crash();
       const receiver = cluster.addNode({ host: lost.host });
       await receiver.start();
+      let pulledCount = 0;
+      receiver.replicator.events.on("entriesRepaired", ({ count }) => (pulledCount += count));
       const choice = Promise.withResolvers<number>();
       let isChoosing = false;
       receiver.map.disk.availableBytes = () => {
@@ -169,7 +171,7 @@ export const FILE_COPY_SCENARIOS: readonly Scenario[] = [
       choice.resolve(Infinity);
 
       await assertFilled(cluster);
-      await assertResult(receiver, /^installed$/);
+      invariant(pulledCount === 0, `The sessions have pulled ${pulledCount} keys`);
     },
   },
   {
