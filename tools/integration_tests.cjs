@@ -16,6 +16,7 @@ const TOOL_FILES = [
   "e2e/faults/clock_step",
   "e2e/redis/differential",
   "e2e/compatibility/*",
+  "examples/modelling/*",
   "reference/*",
 ];
 

@@ -1,6 +1,7 @@
 // Turns the examples of a documentation page into one shell script, and runs it.
 //
 // - A `sh` block runs as written. A `ts` block is compiled, and runs at its position in the page.
+// - A `typescript` block is a file of tools/examples/modelling, whose page_test.ts runs it.
 // - A `python` or `go` block that starts with a file name in a comment is saved under that name.
 // - `<!-- run: command -->` performs a step that the reader does by hand, such as killing a node.
 // - `<!-- include: page.md, Heading -->` runs the examples of that section of another page.

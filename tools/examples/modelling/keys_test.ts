@@ -1,0 +1,26 @@
+import { expect } from "chai";
+import * as fc from "fast-check";
+import { key } from "./keys.ts";
+
+describe("key", () => {
+  const text = fc.string({ unit: fc.constantFrom("a", "/", "%", "2F", "25"), maxLength: 3 });
+
+  it("sorts numbers by value", () => {
+    const number = fc.oneof(fc.nat(200), fc.maxSafeNat());
+
+    fc.assert(fc.property(number, number, (a, b) => key("n", a) < key("n", b) === a < b));
+  });
+
+  it("has a prefix that selects exactly the keys with its parts", () => {
+    const selectsExactly = (a: string, b: string, id: string) =>
+      key("teams", a, id).startsWith(key("teams", b, "")) === (a === b);
+
+    fc.assert(fc.property(text, text, text, selectsExactly), { numRuns: 5_000 });
+  });
+
+  it("refuses numbers that would not sort", () => {
+    for (const number of [-1, 0.5, NaN, 2 ** 53]) {
+      expect(() => key(number)).to.throw(RangeError);
+    }
+  });
+});

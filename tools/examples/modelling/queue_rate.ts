@@ -1,0 +1,51 @@
+// Prints how many jobs a second pass through the queue, on three new nodes on this machine.
+// Producers enqueue one job in each transaction, while a worker runs them with an empty handler.
+//
+//     node tools/examples/modelling/queue_rate.ts [jobs]
+import process from "node:process";
+import { createClient } from "@dnd/client";
+import { Cluster, parsePositive } from "@dnd/harness";
+import { enqueue } from "./queue.ts";
+import { work } from "./worker.ts";
+
+const NODES = 3;
+const PRODUCERS = 16;
+const WARM_UP_JOBS = 1_000;
+const jobCount = parsePositive("The number of jobs", process.argv[2] ?? "10000");
+
+await using cluster = new Cluster({ flags: ["--log-level=error"] });
+await cluster.start(NODES);
+const urls = cluster.nodes.map(({ url }) => url);
+await using producer = createClient({ urls, consistency: "quorum" });
+await using consumer = createClient({ urls, consistency: "quorum" });
+
+/** Returns the seconds from the first enqueue until the last job has been completed. */
+async function passJobs(count: number): Promise<number> {
+  const startedAt = performance.now();
+  const stop = new AbortController();
+  const handled = new Set<string>();
+  let remaining = count;
+
+  async function produce(): Promise<void> {
+    while (remaining-- > 0) {
+      await producer.transact((tx) => enqueue(tx, "x".repeat(100)));
+    }
+  }
+
+  async function handle({ id }: { id: string }): Promise<void> {
+    if (handled.add(id).size === count) {
+      stop.abort();
+    }
+    if (handled.size % 1000 === 0) console.log(handled.size, performance.now() - startedAt); // TMP
+  }
+
+  const producers = Array.from({ length: PRODUCERS }, produce);
+  await Promise.all([...producers, work(consumer, handle, { signal: stop.signal })]);
+  return (performance.now() - startedAt) / 1000;
+}
+
+await passJobs(WARM_UP_JOBS);
+const seconds = await passJobs(jobCount);
+console.log(
+  `${Math.round(jobCount / seconds)} jobs a second: ${jobCount} in ${seconds.toFixed(1)} s`,
+);

@@ -1,0 +1,67 @@
+// Runs the jobs that are due, until its signal aborts. A watch keeps a local copy of the queue,
+// because each list of it would have to step over the tombstones of all recent jobs.
+//
+// The copy may lag, which is safe because a claim checks that its job still exists. Only the watch
+// removes a job from the copy, so a claim that fails for any reason is tried again.
+import { setTimeout } from "node:timers/promises";
+import type { Client } from "@dnd/client";
+import { attempt, type Handler, type Job, type Policy } from "./queue.ts";
+
+export interface WorkOptions extends Partial<Policy> {
+  signal: AbortSignal;
+  concurrency?: number;
+  /** How often to look in the local copy for jobs that have become due. */
+  tickMs?: number;
+  onError?: (error: unknown) => void;
+}
+
+/** Ends early if the signal aborts. */
+const sleep = (ms: number, signal: AbortSignal) => setTimeout(ms, 0, { signal }).catch(() => 0);
+
+export async function work(dnd: Client, handle: Handler, options: WorkOptions): Promise<void> {
+  const { signal, concurrency = 16, tickMs = 250, onError = console.error } = options;
+  const policy = { leaseMs: 30_000, retryMs: 1_000, maxAttempts: 5, ...options };
+  const jobs = new Map<string, Job>();
+  const running = new Map<string, Promise<unknown>>();
+  let wakeUp = new AbortController();
+
+  async function watchJobs(): Promise<void> {
+    jobs.clear();
+    const changes = dnd.watch<Job>({ prefix: "jobs/", initial: true, values: true, signal });
+    for await (const change of changes) {
+      if (change.type === "put") {
+        jobs.set(change.key, change.value);
+        if (change.value.dueMs <= Date.now()) {
+          wakeUp.abort();
+        }
+      } else if (change.type === "delete") {
+        jobs.delete(change.key);
+      } else if (change.type === "reset") {
+        jobs.clear();
+      }
+    }
+  }
+
+  let watching: Promise<unknown> | undefined;
+  while (!signal.aborted) {
+    watching ??= watchJobs()
+      .catch(onError)
+      .finally(() => (watching = undefined));
+    wakeUp = new AbortController();
+
+    for (const [name, job] of [...jobs]) {
+      if (job.dueMs <= Date.now() && jobs.has(name) && !running.has(name) && !signal.aborted) {
+        const run = attempt(dnd, job, handle, policy).catch(onError);
+        running.set(
+          name,
+          run.finally(() => running.delete(name)),
+        );
+      }
+      if (running.size >= concurrency) {
+        await Promise.race(running.values());
+      }
+    }
+    await sleep(tickMs, AbortSignal.any([signal, wakeUp.signal]));
+  }
+  await Promise.all(running.values());
+}
