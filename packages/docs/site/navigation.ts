@@ -1,5 +1,6 @@
 // The script of the navigation, which runs in the browser. It keeps the current page in view, and
-// replaces the list of pages with search results while the search field contains text.
+// replaces the list of pages with search results while the search field contains text. Enter opens
+// the first result.
 import { createSearch, type Search, type SearchEntry } from "./search_index.ts";
 
 let cachedSearch: Promise<Search> | undefined;
@@ -36,14 +37,27 @@ function enableSearch(input: HTMLInputElement, list: HTMLElement): void {
     revealCurrentPage(list);
   };
 
+  const showFailure = () => {
+    // The next keystroke tries again.
+    cachedSearch = undefined;
+    showMessage("The search index could not be loaded");
+    list.append(...navigationItems);
+  };
+
+  // Enter can come before the index has loaded, so it waits for the results.
+  const openFirstResult = async () => {
+    await showResults();
+    list.querySelector<HTMLElement>(".result a")?.click();
+  };
+
   input.hidden = false;
   input.addEventListener("input", () => {
-    showResults().catch(() => {
-      // The next keystroke tries again.
-      cachedSearch = undefined;
-      showMessage("The search index could not be loaded");
-      list.append(...navigationItems);
-    });
+    showResults().catch(showFailure);
+  });
+  input.addEventListener("keydown", ({ key, isComposing }) => {
+    if (key === "Enter" && !isComposing) {
+      openFirstResult().catch(showFailure);
+    }
   });
 }
 

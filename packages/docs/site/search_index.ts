@@ -31,6 +31,9 @@ const REWORDINGS: [RegExp, string][] = [
   [/\b(is down|died|crashed)\b/g, "$& dead"],
 ];
 
+/** Captures the receiver and the name of `dnd.get("key")`, `dnd.get`, `get()` or `get`. */
+const CALL_PATTERN = /^(?:(\w*)\.)?(\w+)\s*(?:[<(].*)?$/;
+
 /** One section of a page. The file `search.json` is an array of these. */
 export interface SearchEntry {
   pageTitle: string;
@@ -40,7 +43,7 @@ export interface SearchEntry {
   text: string;
 }
 
-/** Returns the sections that match a query, the best first. */
+/** Returns the sections that match a query: the methods that it names, and then the best others. */
 export type Search = (query: string) => SearchEntry[];
 
 export function createSearch(entries: readonly SearchEntry[]): Search {
@@ -63,15 +66,32 @@ export function createSearch(entries: readonly SearchEntry[]): Search {
       fuzzy: (term) => term.length >= MIN_FUZZY_LENGTH && 1,
     });
 
-    return results
+    const ranked = results
       .flatMap(({ id, score }) => {
         const entry = entryByHref.get(id as string);
         return entry === undefined ? [] : { entry, score: score * boostOf(entry, query) };
       })
       .sort((a, b) => b.score - a.score)
-      .slice(0, MAX_RESULTS)
       .map(({ entry }) => entry);
+
+    return [...new Set([...methodsNamedBy(query, entries), ...ranked])].slice(0, MAX_RESULTS);
   };
+}
+
+/**
+ * Returns the sections whose heading is the method in the query. Ranking cannot find them, because
+ * names such as `get` are among the most common words of the manual.
+ */
+function methodsNamedBy(query: string, entries: readonly SearchEntry[]): SearchEntry[] {
+  const [, receiver, name] = CALL_PATTERN.exec(query.trim().toLowerCase()) ?? [];
+  if (name === undefined) {
+    return [];
+  }
+
+  // A reader may call the client anything, so the receiver only decides the order.
+  const methods = entries.filter(({ title }) => `.${title.toLowerCase()}`.endsWith(`.${name}()`));
+  const exact = methods.filter(({ title }) => title.toLowerCase() === `${receiver}.${name}()`);
+  return [...exact, ...methods];
 }
 
 function toWords(text: string): string[] {

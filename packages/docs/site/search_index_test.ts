@@ -18,10 +18,12 @@ const QUERIES = {
 };
 
 describe("The search of the manual", () => {
+  let entries: SearchEntry[];
   let search: Search;
 
   before(() => {
-    search = createSearch(JSON.parse(readDocs("search.json")?.body ?? "") as SearchEntry[]);
+    entries = JSON.parse(readDocs("search.json")?.body ?? "") as SearchEntry[];
+    search = createSearch(entries);
   });
 
   for (const [query, expected] of Object.entries(QUERIES)) {
@@ -36,6 +38,28 @@ describe("The search of the manual", () => {
       ).to.equal(true);
     });
   }
+
+  it("finds every method first, with or without its receiver and its parentheses", () => {
+    const methods = entries.filter(
+      ({ href, title }) => /^reference/.test(href) && /\(\)$/.test(title),
+    );
+
+    const misses = methods.flatMap(({ title }) => {
+      const call = title.replace("()", "");
+      // A name alone means the method of the client, and not that of a transaction.
+      const names = title.startsWith("tx.") ? [call] : [call, call.replace("dnd.", "")];
+      return names
+        .flatMap((name) => [name, name.toLowerCase(), `${name}(`, `${name}()`, `${name}("a.b")`])
+        .filter((query) => search(query)[0]?.title !== title);
+    });
+
+    expect(methods).to.have.length.above(30);
+    expect(misses).to.deep.equal([]);
+  });
+
+  it("finds a method of a client that has another name", () => {
+    expect(search("client.get")[0]?.title).to.equal("dnd.get()");
+  });
 
   it("finds nothing for an unknown word, even in a question", () => {
     expect(search("what is the xyzzy?")).to.deep.equal([]);

@@ -4,6 +4,13 @@ import { expect } from "chai";
 import type { Browser, Page } from "playwright-core";
 import { launchBrowser } from "../support/browser.ts";
 
+const METHOD_BY_QUERY = {
+  get: "dnd.get()",
+  "dnd.get": "dnd.get()",
+  "transact()": "dnd.transact()",
+  "tx.put()": "tx.put()",
+};
+
 describe("The documentation in a browser", function () {
   this.timeout(TEST_TIMEOUT_MS);
   let browser: Browser;
@@ -31,6 +38,43 @@ describe("The documentation in a browser", function () {
 
     await page.getByRole("searchbox").clear();
     await page.getByRole("link", { name: "Guarantees" }).waitFor();
+  });
+
+  for (const [query, method] of Object.entries(METHOD_BY_QUERY)) {
+    it(`lists ${method} first for "${query}", and opens it on Enter`, async () => {
+      await page.getByRole("searchbox").pressSequentially(query);
+      const firstResult = await page.locator("li.result").first().textContent();
+      expect(firstResult).to.equal(`Reference: ${method}`);
+
+      await page.keyboard.press("Enter");
+
+      expect(await page.locator(":target").textContent()).to.equal(method);
+    });
+  }
+
+  it("opens the first result if Enter comes before the index has loaded", async () => {
+    await using tab = await browser.newPage();
+    tab.setDefaultTimeout(DEADLINE_MS);
+    const pressed = Promise.withResolvers<void>();
+    await tab.route("**/search.json", (route) => pressed.promise.then(() => route.continue()));
+    await tab.goto(`http://${node.httpAddress}/docs/reference.md`);
+
+    await tab.getByRole("searchbox").fill("get");
+    await tab.keyboard.press("Enter");
+    pressed.resolve();
+
+    expect(await tab.locator(":target").textContent()).to.equal("dnd.get()");
+  });
+
+  it("stays on the page if Enter has no result to open", async () => {
+    const url = page.url();
+
+    await page.getByRole("searchbox").press("Enter");
+    await page.getByRole("searchbox").fill("xyzzy");
+    await page.keyboard.press("Enter");
+    await page.getByText("No results for “xyzzy”").waitFor();
+
+    expect(page.url()).to.equal(url);
   });
 
   it("continues from an unknown address with the search", async () => {
