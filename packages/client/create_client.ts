@@ -49,7 +49,8 @@ export interface ClientOptions extends TlsOptions, DegradedOptions {
   timeoutMs?: number | undefined;
   /**
    * The default `r` and `w` of all calls. Default: none is sent, so the node decides, which is
-   * normally for `prefer-quorum`.
+   * normally for `prefer-quorum`. An application with transactions should use `quorum`, because a
+   * degraded write can undo part of a committed transaction.
    */
   consistency?: (typeof CLIENT_LEVELS)[number] | undefined;
   /**

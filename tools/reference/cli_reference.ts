@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import process from "node:process";
 import { DND_BIN } from "@dnd/harness";
 import { codeBlock, inlineCode, joinBlocks, table } from "./markdown.ts";
+import { readNotes } from "./notes.ts";
 
 /** The help fits the terminal. One this wide keeps each option on one line. */
 const WIDE_TERMINAL =
@@ -83,6 +84,7 @@ export function renderCommands(): string {
     codeBlock(requestLines.join("\n")),
     table(["Exit code", "Meaning"], EXIT_CODES),
     ...subcommandsOf(helpOf([])).map((name) => renderCommand([name], sharedFlags, requestLines)),
+    readNotes("commands"),
   ]);
 }
 

@@ -1,7 +1,8 @@
 // Renders the "HTTP API" section of the reference page from a node's OpenAPI document.
 import { STATUS_CODES } from "node:http";
 import { isDeepStrictEqual } from "node:util";
-import { codeBlock, inlineCode, joinBlocks, table } from "./markdown.ts";
+import { codeBlock, inlineCode, joinBlocks, linkToHeading, table } from "./markdown.ts";
+import { readNotes } from "./notes.ts";
 
 /** Every response has these headers, so the page mentions them only once. */
 const COMMON_HEADERS = ["Dnd-Node", "Dnd-Time", "X-Request-Id"];
@@ -22,6 +23,9 @@ const COMMON_PARAMETERS = [
 
 /** An object type with more fields is shown only once. */
 const MAX_REPEATED_FIELDS = 2;
+
+/** Captures a field of a formatted type, its name and its comment. */
+const COMMENTED_FIELD = /^( +(\w+)\??: .*?) \/\/ (.*)$/gm;
 
 /** The parts of an OpenAPI document that the page uses. */
 export interface OpenApiDocument {
@@ -68,7 +72,11 @@ interface JsonSchema {
   examples?: string[];
 }
 
-export function renderHttpApi({ paths, components }: OpenApiDocument): string {
+/** `typeByRoute` names the responses that the page describes among the types of the client. */
+export function renderHttpApi(
+  { paths, components }: OpenApiDocument,
+  typeByRoute: ReadonlyMap<string, string>,
+): string {
   const inlinedPaths = inlineReferences(paths, components.schemas);
   const parameters = Object.values(inlinedPaths)
     .flatMap((operations) => Object.values(operations))
@@ -77,7 +85,16 @@ export function renderHttpApi({ paths, components }: OpenApiDocument): string {
     const named = parameters.filter((parameter) => parameter.name === name);
     return named.find((parameter, index) => isAmong(named.slice(index + 1), parameter)) ?? [];
   });
+
   const firstUses = new Map<string, string>();
+  const routes = Object.entries(inlinedPaths).flatMap(([path, operations]) =>
+    Object.entries(operations).map(([method, operation]) => {
+      const route = `${method.toUpperCase()} ${path}`;
+      const abridged = referToRepeatedTypes(operation, route, firstUses);
+      const section = renderOperation(abridged, common, typeByRoute.get(route));
+      return joinBlocks([`### ${inlineCode(route)}`, section]);
+    }),
+  );
 
   return joinBlocks([
     "## HTTP API",
@@ -85,12 +102,12 @@ export function renderHttpApi({ paths, components }: OpenApiDocument): string {
       "identify the node in `Dnd-Node` and the request in `X-Request-Id`. `Dnd-Time` has the " +
       "cluster's time in milliseconds since the Unix epoch, for [repeating a write]" +
       "(languages.md#repeating-a-write-safely). It is absent while the node cannot confirm its " +
-      "time. Roles apply only if the node has a token file.",
+      "time. Roles apply only if the node has a token file. If a body repeats a field with " +
+      "the same meaning, only the first has the comment.",
     "### Common parameters",
     renderParameters(common),
-    ...Object.entries(inlinedPaths).flatMap(([path, operations]) =>
-      renderPath(path, operations, common, firstUses),
-    ),
+    ...routes,
+    readNotes("http"),
   ]);
 }
 
@@ -120,19 +137,6 @@ function renderParameters(parameters: Parameter[]): string {
     parameter.description ?? "",
   ]);
   return table(["Parameter", "In", "Value", "Description"], rows);
-}
-
-function renderPath(
-  path: string,
-  operations: Record<string, Operation>,
-  common: Parameter[],
-  firstUses: Map<string, string>,
-): string[] {
-  return Object.entries(operations).map(([method, operation]) => {
-    const route = `${method.toUpperCase()} ${path}`;
-    const abridged = referToRepeatedTypes(operation, route, firstUses);
-    return joinBlocks([`### ${inlineCode(route)}`, renderOperation(abridged, common)]);
-  });
 }
 
 /**
@@ -165,7 +169,7 @@ function referToRepeatedTypes(
   return JSON.parse(json) as Operation;
 }
 
-function renderOperation(operation: Operation, common: Parameter[]): string {
+function renderOperation(operation: Operation, common: Parameter[], bodyType?: string): string {
   const { operationId, summary, description, parameters, requestBody, responses } = operation;
 
   const shared = parameters.filter((parameter) => isAmong(common, parameter));
@@ -177,15 +181,34 @@ function renderOperation(operation: Operation, common: Parameter[]): string {
   // The status ranges have the problem document, which the "Errors" section covers.
   const successResponses = Object.entries(responses)
     .filter(([status]) => !status.endsWith("XX"))
-    .map(([status, response]) => formatResponse(status, response));
+    .map(([status, response]) =>
+      formatResponse(status, bodyType === undefined ? response : { ...response, content: {} }),
+    );
 
   return joinBlocks([
     description === undefined ? `${summary}.` : `${summary}. ${description}`,
     `Operation id: ${inlineCode(operationId)}`,
     shared.length === 0 ? "" : `[Common parameters](#common-parameters): ${sharedNames}`,
     renderParameters(own),
-    codeBlock(joinBlocks([...requestBodies, ...successResponses])),
+    codeBlock(dropRepeatedComments(joinBlocks([...requestBodies, ...successResponses]), common)),
+    bodyType === undefined ? "" : `Body: ${linkToHeading(bodyType, inlineCode(bodyType))}, as JSON`,
   ]);
+}
+
+/** Drops the comment of a field if a common parameter or the last field of its name has it too. */
+function dropRepeatedComments(bodies: string, common: Parameter[]): string {
+  const lastComments = new Map<string, string>();
+
+  return bodies.replace(COMMENTED_FIELD, (line, field: string, name: string, comment: string) => {
+    const isRepeated = lastComments.get(name) === comment;
+    lastComments.set(name, comment);
+    if (isRepeated) {
+      return field;
+    }
+
+    const parameter = common.find(({ description }) => description === comment);
+    return parameter === undefined ? line : `${field} // As the parameter ${parameter.name}`;
+  });
 }
 
 function formatResponse(status: string, response: OperationResponse): string {

@@ -9,6 +9,15 @@ export function inlineCode(text: string): string {
   return `\`${text}\``;
 }
 
+/** Links to a heading of the same page, whose id is derived as on GitHub. */
+export function linkToHeading(heading: string, text: string = heading): string {
+  const id = heading
+    .toLowerCase()
+    .replace(/[^\w\s-]/g, "")
+    .replaceAll(" ", "-");
+  return `[${text}](#${id})`;
+}
+
 export function codeBlock(text: string): string {
   return `\`\`\`text\n${text}\n\`\`\``;
 }

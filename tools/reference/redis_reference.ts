@@ -1,6 +1,7 @@
 // Renders the list of Redis commands, from the table that the server uses.
 import { type CommandSpec, SUPPORTED_COMMANDS } from "@dnd/resp";
 import { inlineCode, joinBlocks, table } from "./markdown.ts";
+import { readNotes } from "./notes.ts";
 
 const GROUP_TITLES: Record<CommandSpec["group"], string> = {
   string: "Strings and counters",
@@ -26,7 +27,8 @@ export function renderRedisCommands(): string {
   return joinBlocks([
     "## Redis commands",
     "These have the arguments, replies and error texts of Redis 7, apart from the " +
-      "[differences](redis_compatibility.md#differences-from-redis).",
+      "[differences](#differences-from-redis).",
     ...sections,
+    readNotes("redis"),
   ]);
 }
