@@ -9,7 +9,7 @@ const API_INDEX_NAME = "api/index.md";
 
 /** The pages by task, in the order of the navigation. */
 const PAGE_NAMES_BY_TASK = {
-  "Start here": ["getting_started.md", "guide.md", "guarantees.md"],
+  "Start here": ["getting_started.md", "guide.md", "modelling_data.md", "guarantees.md"],
   Evaluate: ["capacity.md", "comparison.md", "benchmarks.md"],
   "Build an application": ["locks.md", "integrations.md", "embedding.md", "languages.md"],
   "Replace Redis": ["redis.md", "redis_compatibility.md", "redis_migration.md"],
