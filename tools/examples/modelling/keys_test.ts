@@ -5,17 +5,19 @@ import { key } from "./keys.ts";
 describe("key", () => {
   const text = fc.string({ unit: fc.constantFrom("a", "/", "%", "2F", "25"), maxLength: 3 });
 
-  it("sorts numbers by value", () => {
+  it("sorts numbers by value", async () => {
     const number = fc.oneof(fc.nat(200), fc.maxSafeNat());
 
-    fc.assert(fc.property(number, number, (a, b) => key("n", a) < key("n", b) === a < b));
+    await fc.assert(
+      fc.property(number, number, (a, b) => (a < b ? key(a) < key(b) : key(a) >= key(b))),
+    );
   });
 
-  it("has a prefix that selects exactly the keys with its parts", () => {
+  it("has a prefix that selects exactly the keys with its parts", async () => {
     const selectsExactly = (a: string, b: string, id: string) =>
       key("teams", a, id).startsWith(key("teams", b, "")) === (a === b);
 
-    fc.assert(fc.property(text, text, text, selectsExactly), { numRuns: 5_000 });
+    await fc.assert(fc.property(text, text, text, selectsExactly), { numRuns: 5_000 });
   });
 
   it("refuses numbers that would not sort", () => {

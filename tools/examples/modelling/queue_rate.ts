@@ -36,7 +36,6 @@ async function passJobs(count: number): Promise<number> {
     if (handled.add(id).size === count) {
       stop.abort();
     }
-    if (handled.size % 1000 === 0) console.log(handled.size, performance.now() - startedAt); // TMP
   }
 
   const producers = Array.from({ length: PRODUCERS }, produce);

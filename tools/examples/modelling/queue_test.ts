@@ -203,6 +203,23 @@ describe("The job queue, on three nodes", function () {
     await expectEachCompletedOnce(20);
   });
 
+  it("goes on after all nodes have been killed in the middle of its jobs @slow", async () => {
+    await Promise.all(range(20).map((payload) => add(payload)));
+    const started = Promise.withResolvers<void>();
+    const handle: Handler = (...args) => {
+      started.resolve();
+      return count(...args);
+    };
+    startWorker(handle, { concurrency: 4, leaseMs: 3_000, maxAttempts: 100, onError: () => {} });
+
+    await started.promise;
+    await Promise.all(nodes.map((node) => node.kill()));
+    await Promise.all(nodes.map((node) => node.start()));
+    await eventually(() => once(client(), "after-restart", (tx) => enqueue(tx, 20)));
+
+    await expectEachCompletedOnce(21);
+  });
+
   it("loses no job if workers and the node that they watch are killed, and a clock is wrong", async () => {
     const produce = (payloads: number[]) =>
       Promise.all(

@@ -93,6 +93,17 @@ describe("The recipes for modelling data, on three nodes", function () {
       expect(await readIndexedUsers()).to.have.length.within(1, 5);
     });
 
+    it("give up their old address and teams when they change", async () => {
+      await save(client(), { id: "a", email: "old@example.com", teams: ["left", "kept"] });
+      await save(client(), { id: "a", email: "new@example.com", teams: ["kept", "joined"] });
+      await save(client(), { id: "b", email: "old@example.com", teams: [] });
+
+      expect(await readIndexedUsers()).to.have.length(2);
+      await rejects(save(client(), { id: "b", email: "NEW@example.com", teams: [] }), {
+        code: "precondition-failed",
+      });
+    });
+
     it("are migrated without undoing concurrent changes, while a node is killed @slow", async () => {
       const ids = range(20).map((index) => `u${index}`);
       await Promise.all(ids.map((id) => putOldUser(id)));

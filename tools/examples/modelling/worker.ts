@@ -51,11 +51,10 @@ export async function work(dnd: Client, handle: Handler, options: WorkOptions): 
 
     for (const [name, job] of [...jobs]) {
       if (job.dueMs <= Date.now() && jobs.has(name) && !running.has(name) && !signal.aborted) {
-        const run = attempt(dnd, job, handle, policy).catch(onError);
-        running.set(
-          name,
-          run.finally(() => running.delete(name)),
-        );
+        const run = attempt(dnd, job, handle, policy)
+          .catch(onError)
+          .finally(() => running.delete(name));
+        running.set(name, run);
       }
       if (running.size >= concurrency) {
         await Promise.race(running.values());
