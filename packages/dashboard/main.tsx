@@ -3,6 +3,7 @@ import type { Client, ClusterInfo } from "@dnd/client";
 import { type JSX, render } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { ClusterPage } from "./cluster/cluster_page.tsx";
+import { guardDoubleClicks } from "./editor/double_click.ts";
 import { Drafts, DraftsContext } from "./editor/drafts.ts";
 import { KeysPage } from "./keys/keys_page.tsx";
 import { LoginForm } from "./login_form.tsx";
@@ -164,4 +165,5 @@ async function fetchCluster(client: Client): Promise<ClusterInfo> {
   return { ...cluster, members };
 }
 
+guardDoubleClicks();
 render(<App />, document.body);

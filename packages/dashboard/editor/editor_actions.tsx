@@ -156,9 +156,6 @@ function Question(props: {
   const { state, dispatch } = props;
   const { session, action, concern } = state;
   const { message, label } = wordQuestion(state);
-  // The second click of a double click would answer the question that the first has raised, unread.
-  const answer = (type: "confirm" | "cancel", { detail: clickCount }: MouseEvent) =>
-    clickCount <= 1 && dispatch({ type });
 
   return (
     <div class="confirmation" role="alert">
@@ -167,11 +164,11 @@ function Question(props: {
         <button
           class="primary"
           disabled={action === "save" && !canSave(session)}
-          onClick={(event) => answer("confirm", event)}
+          onClick={() => dispatch({ type: "confirm" })}
         >
           {label}
         </button>
-        <button onClick={(event) => answer("cancel", event)}>Cancel</button>
+        <button onClick={() => dispatch({ type: "cancel" })}>Cancel</button>
       </div>
       {concern.startsWith("modified") && session.latest && <OtherVersion item={session.latest} />}
     </div>

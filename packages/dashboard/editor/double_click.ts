@@ -1,0 +1,33 @@
+// A click in the editor often changes which control is under the pointer. The second click of a
+// double click would then answer a question unread, or land on "Discard changes".
+
+const CONTROLS = ".editor :is(button, a, label, summary)";
+
+/** Not every device counts clicks, so two at the same point within this time are a double click. */
+const DOUBLE_CLICK_MS = 500;
+
+/** Keeps a repeated click from any control of the editor but the one that the first has hit. */
+export function guardDoubleClicks(): void {
+  let first: { event: MouseEvent; control: Element | null } | undefined;
+
+  function guard(event: MouseEvent): void {
+    const control = (event.target as Element).closest(CONTROLS);
+
+    if (control !== null && first && control !== first.control && repeats(event, first.event)) {
+      event.preventDefault();
+      event.stopPropagation();
+    } else if (event.type === "click") {
+      first = { event, control };
+    }
+  }
+
+  // Guard the press too. It would focus the control, which the next Space or Enter then activates.
+  addEventListener("mousedown", guard, { capture: true });
+  addEventListener("click", guard, { capture: true });
+}
+
+/** `detail` is the click count, which is 0 for a click that comes from the keyboard. */
+function repeats({ detail, x, y, timeStamp }: MouseEvent, first: MouseEvent): boolean {
+  const isSoon = timeStamp - first.timeStamp < DOUBLE_CLICK_MS;
+  return detail > 1 || (detail === 1 && isSoon && x === first.x && y === first.y);
+}
