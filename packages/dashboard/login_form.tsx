@@ -1,26 +1,43 @@
+import { hasCode } from "@dnd/api";
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
-import { isSendable } from "./shared/access.ts";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { fetchGrants, isSendable } from "./shared/access.ts";
+
+const INVALID_TOKEN = "Invalid token.";
 
 export interface LoginFormProps {
   /** Whether the node has rejected a token that the user entered earlier. */
   wasRejected: boolean;
   /** Whether that token has left unsaved work. */
   hasDrafts: boolean;
-  onSubmit: (token: string) => void;
+  onAccepted: (token: string) => void;
 }
 
-/** Asks for a bearer token when the node requires authentication. */
-export function LoginForm({ wasRejected, hasDrafts, onSubmit }: LoginFormProps): JSX.Element {
+/**
+ * Asks for a bearer token, and passes it on only once the node has accepted it. A change of token
+ * discards the drafts, which a typo must not do.
+ */
+export function LoginForm({ wasRejected, hasDrafts, onAccepted }: LoginFormProps): JSX.Element {
   const [input, setInput] = useState("");
+  const [failure, setFailure] = useState(wasRejected ? INVALID_TOKEN : undefined);
   const token = input.trim();
   const isMalformed = token !== "" && !isSendable(token);
 
+  const field = useRef<HTMLInputElement>(null);
+  useEffect(() => field.current?.focus(), []);
+
   function submit(event: Event): void {
     event.preventDefault();
+    field.current?.focus();
+    field.current?.select();
 
     if (isSendable(token)) {
-      onSubmit(token);
+      setFailure(undefined);
+      fetchGrants(token).then(
+        () => onAccepted(token),
+        (error: Error) =>
+          setFailure(hasCode(error, "unauthorized") ? INVALID_TOKEN : error.message),
+      );
     }
   }
 
@@ -30,17 +47,17 @@ export function LoginForm({ wasRejected, hasDrafts, onSubmit }: LoginFormProps):
         <h1>dnd</h1>
         <label for="token">Enter an access token from this node's token file.</label>
         <input
+          ref={field}
           id="token"
           type="password"
           autocomplete="current-password"
-          autofocus
           value={input}
           onInput={(event) => setInput(event.currentTarget.value)}
         />
         <p role="alert" class="error">
           {isMalformed
             ? "Invalid token: it can have only Latin letters, digits and punctuation. Check the keyboard layout."
-            : wasRejected && "Invalid token."}
+            : failure}
         </p>
         {hasDrafts && <p class="warning">Another token does not get your unsaved drafts.</p>}
         <button class="primary">Sign in</button>

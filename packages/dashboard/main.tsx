@@ -7,13 +7,17 @@ import { guardDoubleClicks } from "./editor/double_click.ts";
 import { Drafts, DraftsContext } from "./editor/drafts.ts";
 import { KeysPage } from "./keys/keys_page.tsx";
 import { LoginForm } from "./login_form.tsx";
-import { connect, covers, fetchGrants, storedToken, storeToken } from "./shared/access.ts";
+import {
+  connect,
+  covers,
+  fetchGrants,
+  storedToken,
+  storeToken,
+  TIMEOUT_MS,
+} from "./shared/access.ts";
 import { assignColors } from "./shared/member_colors.ts";
 import { type Polled, usePolling } from "./shared/polling.ts";
 import { currentRoute, replaceRoute, type ViewRoute, useRoute } from "./shared/route.ts";
-
-/** After this long without a response, the dashboard reports its node as unreachable. */
-const TIMEOUT_MS = 4000;
 
 /** What the node says about the user, and about itself. */
 interface Connection {
@@ -82,7 +86,7 @@ function Session(props: {
       <LoginForm
         wasRejected={token !== undefined}
         hasDrafts={drafts.unsavedKeys.length > 0}
-        onSubmit={onChangeToken}
+        onAccepted={onChangeToken}
       />
     );
   }
@@ -144,7 +148,7 @@ function Header(props: {
 
 async function fetchConnection(client: Client): Promise<Connection | typeof REJECTED> {
   try {
-    const grants = await fetchGrants(AbortSignal.timeout(TIMEOUT_MS));
+    const grants = await fetchGrants(storedToken());
     return { grants, cluster: covers(grants.read, "") ? await fetchCluster(client) : undefined };
   } catch (error) {
     if (hasCode(error, "unauthorized")) {

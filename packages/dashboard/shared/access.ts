@@ -5,6 +5,9 @@ import { type Client, createClient, type Fetch } from "@dnd/client";
 /** The token is kept in session storage, so closing the tab signs the user out. */
 const TOKEN_STORAGE_KEY = "dnd-token";
 
+/** After this long without a response, the dashboard reports its node as unreachable. */
+export const TIMEOUT_MS = 4000;
+
 /** A relative URL keeps the dashboard working when the API is mounted under a path prefix. */
 export const API_URL: string = new URL(".", document.baseURI).href;
 
@@ -42,8 +45,8 @@ export function connect(fetch?: Fetch): Client {
 }
 
 /** @throws {DndError} `unauthorized` if the node needs another token */
-export async function fetchGrants(signal: AbortSignal): Promise<WireGrants> {
-  const token = storedToken();
+export async function fetchGrants(token: string | undefined): Promise<WireGrants> {
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
   const headers = new Headers(token === undefined ? {} : { authorization: `Bearer ${token}` });
   const response = await fetch(`${API_URL}grants`, { headers, signal, redirect: "error" }).catch(
     (cause: unknown) => {

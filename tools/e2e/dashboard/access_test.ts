@@ -114,6 +114,24 @@ describe("Access to the dashboard", function () {
         expect(await pageContent()).not.to.match(/Hello/);
       });
 
+      it("keeps the draft and the focus if the next token is mistyped", async () => {
+        await setTokens("");
+        const focusedField = tab.page.locator("#token:focus");
+        await focusedField.fill("old-tokem");
+        const refusal = tab.page.waitForResponse(
+          (response) => response.request().headers().authorization === "Bearer old-tokem",
+        );
+        await button("Sign in").click();
+        await refusal;
+        await text("Invalid token").waitFor();
+        await focusedField.waitFor();
+
+        await setTokens("write old-token\n");
+
+        await tab.page.locator(".drafts").getByRole("link", { name: "readme" }).click();
+        await showsValue("Hello draft");
+      });
+
       it("does not show it again while the node is unreachable", async () => {
         await setTokens("");
         await tab.page.getByLabel("token").waitFor();
