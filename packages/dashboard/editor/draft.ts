@@ -4,13 +4,17 @@ import {
   classifyText,
   findJsonError,
   isJsonType,
-  isTextType,
   type Item,
   JSON_TYPE,
   parseDuration,
   TEXT_TYPE,
 } from "@dnd/api";
-import { type EditableText, fromEditableText, toEditableText } from "./editable_text.ts";
+import {
+  allowsUtf8,
+  type EditableText,
+  fromEditableText,
+  toEditableText,
+} from "./editable_text.ts";
 
 /** A value with its media type. */
 export interface Content {
@@ -116,15 +120,12 @@ export function findProblem(draft: Draft, original: Draft): string | undefined {
   if (!text.isWellFormed()) {
     return "The text has half of a Unicode character, which UTF-8 cannot store. Remove it.";
   }
-  if (/^text\//i.test(contentType) && !isTextType(contentType)) {
+  if (!allowsUtf8(contentType)) {
     return `Typed text is stored as UTF-8, so its type cannot be ${contentType}.`;
   }
 
   const jsonError = isJsonType(contentType) ? findJsonError(text) : undefined;
-  const remedy = draft.contentType.trim()
-    ? ""
-    : ". To store it as text, enter the type text/plain.";
-  return jsonError && `Invalid JSON: ${jsonError}${remedy}`;
+  return jsonError && `Invalid JSON: ${jsonError}. To store it as text, enter the type text/plain.`;
 }
 
 function textOf({ body }: Draft): string | undefined {

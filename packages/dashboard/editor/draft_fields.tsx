@@ -1,9 +1,9 @@
 // The controls that change a draft.
-import { BINARY_TYPE } from "@dnd/api";
+import { BINARY_TYPE, JSON_TYPE, TEXT_TYPE } from "@dnd/api";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { formatBytes } from "../shared/format.ts";
-import type { Draft } from "./draft.ts";
+import { type Draft, typeOf } from "./draft.ts";
 import type { Dispatch } from "./use_editor.ts";
 
 const MIN_ROWS = 6;
@@ -12,6 +12,7 @@ const MAX_ROWS = 16;
 /** The most that any node can be set to accept. A far larger file would exhaust the memory. */
 const MAX_FILE_BYTES = 16 * 2 ** 20;
 
+const COMMON_TYPES = [JSON_TYPE, TEXT_TYPE, BINARY_TYPE];
 const COMMON_TTLS = ["5m", "1h", "1d", "7d", "30d", "never"];
 
 const READ_ONLY_NOTES = {
@@ -97,6 +98,30 @@ export function FileField({ label, dispatch }: { label: string; dispatch: Dispat
 
 function reveal(element: HTMLElement | null): void {
   element?.scrollIntoView({ block: "center" });
+}
+
+/** The type of the text. A file and a read-only value keep their own. */
+export function TypeField({ draft, dispatch }: FieldProps): JSX.Element {
+  return (
+    <>
+      <input
+        aria-label="Type"
+        list="common-types"
+        placeholder={typeOf(draft)}
+        spellcheck={false}
+        disabled={draft.file !== undefined || draft.body.kind === "read-only"}
+        value={draft.file?.contentType ?? draft.contentType}
+        onInput={({ currentTarget: { value: contentType } }) =>
+          dispatch({ type: "edit", change: { contentType } })
+        }
+      />
+      <datalist id="common-types">
+        {COMMON_TYPES.map((type) => (
+          <option key={type} value={type} />
+        ))}
+      </datalist>
+    </>
+  );
 }
 
 /** @param props.placeholder says what a save does if the field is empty */

@@ -5,6 +5,10 @@ import { compactJson, formatJson } from "./format_json.ts";
 
 const LINE_ENDING = /\r\n|\r|\n/g;
 
+/** The "binary data bytes" of the MIME Sniffing Standard: control characters that text lacks. */
+// oxlint-disable-next-line no-control-regex
+const BINARY_DATA = /[\x00-\x08\x0b\x0e-\x1a\x1c-\x1f]/;
+
 /** What a text area does not preserve. It turns every line ending into a line feed. */
 export interface Layout {
   lineEnding: string;
@@ -16,14 +20,21 @@ export type EditableText =
   | { kind: "text"; text: string; layout: Layout }
   | { kind: "read-only"; reason: "binary" | "not-utf-8" | "mixed-line-endings" };
 
+/** Whether a media type names no character set, or one that agrees with UTF-8. */
+export function allowsUtf8(contentType: string): boolean {
+  return isTextType(contentType.replace(/^[^;]*/, "text/plain"));
+}
+
 export function toEditableText(value: Uint8Array, contentType: string): EditableText {
   const isJson = isJsonType(contentType);
-  if (!isJson && !/^text\//i.test(contentType)) {
+  const stored = decodeUtf8(value);
+
+  // No list of text formats is complete, so the bytes decide unless the type declares text.
+  const isDeclaredText = isJson || /^text\//i.test(contentType);
+  if (!isDeclaredText && (stored === undefined || BINARY_DATA.test(stored))) {
     return { kind: "read-only", reason: "binary" };
   }
-
-  const stored = isJson || isTextType(contentType) ? decodeUtf8(value) : undefined;
-  if (stored === undefined) {
+  if (stored === undefined || !allowsUtf8(contentType)) {
     return { kind: "read-only", reason: "not-utf-8" };
   }
 

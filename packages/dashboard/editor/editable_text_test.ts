@@ -10,6 +10,9 @@ describe("toEditableText()", () => {
     ["CRLF", TEXT, "a 1\r\n\r\nb\r\n"],
     ["carriage returns", TEXT, "a 1\rb"],
     ["a byte order mark and NUL", TEXT, "\ufeffé 1\0"],
+    ["YAML", "application/yaml", "a: 1\n\tb: é\n"],
+    ["SVG", "image/svg+xml; charset=utf-8", '<svg width="1"/>'],
+    ["text of an unknown type", "application/x-custom", "a 1"],
     ["compact JSON", JSON_TYPE, '{"a":1,"a":[],"b":"\\u00e9 ","c":22345678902234567890,"d":2.50}'],
     ["indented JSON", JSON_TYPE, '{\r\n\t"a" : 1,\r\n\t"b": [2, 3]\r\n}\r\n'],
     ["JSON with a final line feed", JSON_TYPE, '{"a":1}\n'],
@@ -35,7 +38,9 @@ describe("toEditableText()", () => {
     ["not-utf-8", "text/plain; charset=iso-8859-1", Buffer.from("cafe")],
     ["not-utf-8", JSON_TYPE, Buffer.from('"café"', "latin1")],
     ["mixed-line-endings", TEXT, Buffer.from("a\r\nb\n")],
-    ["binary", "image/png", Buffer.from("a")],
+    ["not-utf-8", "application/xml; charset=iso-8859-1", Buffer.from("<a/>")],
+    ["binary", "image/png", Buffer.from([0x89, 0x50])],
+    ["binary", "application/x-protobuf", Buffer.from([0x08, 0x01])],
   ] as const;
 
   for (const [reason, contentType, value] of READ_ONLY) {

@@ -4,8 +4,8 @@ import { MemberSwatch } from "../shared/components.tsx";
 import { formatAge, formatBytes, formatDateTime } from "../shared/format.ts";
 import { displayIndexOf } from "../shared/member_colors.ts";
 import { typeOf } from "./draft.ts";
-import { TtlField } from "./draft_fields.tsx";
-import { findConflict, hasChanges, type Session } from "./editor_state.ts";
+import { TtlField, TypeField } from "./draft_fields.tsx";
+import type { Session } from "./editor_state.ts";
 import type { Dispatch } from "./use_editor.ts";
 
 export interface KeyMetadataProps {
@@ -16,10 +16,9 @@ export interface KeyMetadataProps {
   dispatch: Dispatch | undefined;
 }
 
-/** Shows the type of the value on the screen, and the times and replicas of the latest version. */
+/** Shows the type of the value on the screen, and the metadata of the latest version. */
 export function KeyMetadata({ session, diagnostics, dispatch }: KeyMetadataProps): JSX.Element {
   const { latest, draft } = session;
-  const isAsStored = !hasChanges(session) && findConflict(session) === undefined;
   const replicas = diagnostics?.versions.toSorted(
     (a, b) => displayIndexOf(a.node) - displayIndexOf(b.node),
   );
@@ -27,10 +26,7 @@ export function KeyMetadata({ session, diagnostics, dispatch }: KeyMetadataProps
   return (
     <dl>
       <dt>Type</dt>
-      <dd>
-        {typeOf(draft)}
-        {isAsStored && latest && `, ${formatBytes(latest.size)}`}
-      </dd>
+      <dd>{dispatch ? <TypeField draft={draft} dispatch={dispatch} /> : typeOf(draft)}</dd>
       {dispatch !== undefined && (
         <>
           <dt>New TTL</dt>
@@ -43,6 +39,8 @@ export function KeyMetadata({ session, diagnostics, dispatch }: KeyMetadataProps
         <>
           <dt>Expires</dt>
           <dd>{latest.expiresAt === undefined ? "never" : formatDateTime(latest.expiresAt)}</dd>
+          <dt>Size</dt>
+          <dd>{formatBytes(latest.size)}</dd>
           <dt>Modified</dt>
           <dd>
             {formatDateTime(latest.modifiedAt)}, {formatAge(latest.modifiedAt)}

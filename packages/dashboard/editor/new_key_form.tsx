@@ -1,16 +1,12 @@
-import { BINARY_TYPE, JSON_TYPE, TEXT_TYPE } from "@dnd/api";
 import type { Client } from "@dnd/client";
 import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { covers } from "../shared/access.ts";
 import { NEW_KEY } from "../shared/route.ts";
-import { typeOf } from "./draft.ts";
-import { FileField, TtlField, ValueField } from "./draft_fields.tsx";
+import { FileField, TtlField, TypeField, ValueField } from "./draft_fields.tsx";
 import { EditorActions } from "./editor_actions.tsx";
 import { open } from "./editor_state.ts";
 import { useEditor } from "./use_editor.ts";
-
-const COMMON_TYPES = [JSON_TYPE, TEXT_TYPE, BINARY_TYPE];
 
 export interface NewKeyFormProps {
   client: Client;
@@ -52,22 +48,7 @@ export function NewKeyForm({ client, prefix, writable }: NewKeyFormProps): JSX.E
       <dl>
         <dt>Type</dt>
         <dd>
-          <input
-            aria-label="Type"
-            list="common-types"
-            placeholder={typeOf(draft)}
-            spellcheck={false}
-            disabled={draft.file !== undefined}
-            value={draft.file?.contentType ?? draft.contentType}
-            onInput={({ currentTarget: { value: contentType } }) =>
-              dispatch({ type: "edit", change: { contentType } })
-            }
-          />
-          <datalist id="common-types">
-            {COMMON_TYPES.map((type) => (
-              <option key={type} value={type} />
-            ))}
-          </datalist>
+          <TypeField draft={draft} dispatch={dispatch} />
         </dd>
         <dt>TTL</dt>
         <dd>

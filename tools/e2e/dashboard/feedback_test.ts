@@ -92,9 +92,7 @@ describe("The feedback of the dashboard's editor", function () {
     await text("Another client has modified this key").waitFor();
 
     await button("Save").click();
-    expect(await tab.page.locator("dt:text-is('Type') + dd").textContent()).to.match(
-      /^text\/plain/,
-    );
+    expect(await tab.page.getByLabel("Type").inputValue()).to.match(/^text\/plain/);
     await text("The stored value: application/json").waitFor();
     await button("Overwrite").click();
 
@@ -126,6 +124,35 @@ describe("The feedback of the dashboard's editor", function () {
     await button("Save").click();
 
     await eventually(async () => expect(await node.get("user/typo")).to.equal('{"a": 1,}'));
+  });
+
+  for (const type of ["application/yaml", "application/xml", "application/octet-stream"]) {
+    it(`can edit the text that it has stored as ${type}`, async () => {
+      await openForm(`user/${type}`);
+      await valueField().fill("a: 1");
+      await tab.page.getByLabel("Type").fill(type);
+      await button("Save").click();
+      await text("Saved.").waitFor();
+
+      await valueField().fill("a: 2");
+      await button("Save").click();
+
+      await text("Saved.").waitFor();
+      const item = await node.entry(`user/${type}`, { raw: true });
+      expect(item?.contentType).to.equal(type);
+      expect(Buffer.from(item?.value as Uint8Array).toString()).to.equal("a: 2");
+    });
+  }
+
+  it("says how to turn a stored number into text", async () => {
+    await openKey(12345);
+    await valueField().fill("12345-A");
+    await text(/Invalid JSON.*enter the type text\/plain/).waitFor();
+
+    await tab.page.getByLabel("Type").fill("text/plain");
+    await button("Save").click();
+
+    await eventually(async () => expect(await node.get(key)).to.equal("12345-A"));
   });
 
   it("names the exact TTL with which it creates a key again", async () => {
