@@ -1,7 +1,7 @@
 // The buttons of the editor, its questions, and its account of the last write.
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { describeTtl, formatBytes } from "../shared/format.ts";
+import { describeTtl, formatBytes, formatDateTime } from "../shared/format.ts";
 import { findProblem, type RawItem, typeOf } from "./draft.ts";
 import { toEditableText } from "./editable_text.ts";
 import {
@@ -178,7 +178,11 @@ function Question(props: {
 function wordQuestion(state: OpenState & { phase: "asking" }): { message: string; label: string } {
   const { session, action, concern } = state;
   const { base, draft } = session;
-  const effect = action === "save" ? " Overwriting stores the value and the type shown here." : "";
+  const expiry = describeExpiry(session);
+  const effect =
+    action === "save"
+      ? ` Overwriting stores the value and the type shown here, with ${expiry}.`
+      : "";
 
   switch (concern) {
     case "irreversible":
@@ -193,12 +197,11 @@ function wordQuestion(state: OpenState & { phase: "asking" }): { message: string
         message: `Another client has modified this key again.${effect}`,
         label: action === "save" ? "Overwrite any version" : "Delete any version",
       };
-    case "gone": {
-      const ttl = planExpiry(session);
-      const expiry = typeof ttl === "number" ? `a TTL of ${describeTtl(ttl)}` : "no TTL";
-      const message = `${describeGone(base)} Create it again, with ${expiry}?`;
-      return { message, label: "Create again" };
-    }
+    case "gone":
+      return {
+        message: `${describeGone(base)} Create it again, with ${expiry}?`,
+        label: "Create again",
+      };
     case "no-majority":
       return {
         message:
@@ -208,6 +211,15 @@ function wordQuestion(state: OpenState & { phase: "asking" }): { message: string
         label: action === "save" ? "Save anyway" : "Delete anyway",
       };
   }
+}
+
+function describeExpiry(session: Session): string {
+  const expiry = planExpiry(session);
+  const expiresAt = session.latest?.expiresAt;
+  if (expiry === "keep" && expiresAt !== undefined) {
+    return `the key's own TTL, by which it now expires at ${formatDateTime(expiresAt)}`;
+  }
+  return typeof expiry === "number" ? `a TTL of ${describeTtl(expiry)}` : "no TTL";
 }
 
 function OtherVersion({ item }: { item: RawItem }): JSX.Element {

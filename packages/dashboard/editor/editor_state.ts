@@ -12,7 +12,10 @@
 // conditional on the version that the draft was made from, or on one that a question has shown.
 //
 // Two more keep the screen true. A save stores the value and the type of the draft, whatever the
-// key has become. And a draft without changes shows the latest version, whichever event led there.
+// key has become. And an unchanged value follows the latest version, whichever event led there.
+//
+// A draft that changes only the TTL is saved by a touch. That replaces no value, so it has no
+// condition, and conflicts only with a delete.
 import type { Preconditions, WriteOutcome } from "@dnd/api";
 import {
   blankDraft,
@@ -61,7 +64,7 @@ export type Concern = "irreversible" | "modified" | "modified-again" | "gone" | 
 
 /** What has become of the last write. */
 export type Result =
-  | { action: Action; outcome: "stored" | "degraded" }
+  | { action: Action; outcome: "stored" | "degraded"; op: Write["op"] }
   | { action: Action; outcome: WriteOutcome; reason: string };
 
 export type OpenState =
@@ -131,6 +134,11 @@ export function canSave(session: Session): boolean {
   return hasChanges(session) && findProblem(session.draft, session.original) === undefined;
 }
 
+/** Whether the draft leaves the value of an existing key as it is. */
+function keepsValue({ base, latest, draft, original }: Session): boolean {
+  return base !== undefined && latest !== undefined && hasSameContent(draft, original);
+}
+
 /** Says what has happened to the key since the draft was made, if anything. */
 export function findConflict({ base, latest }: Session): "modified" | "gone" | undefined {
   if (latest?.version === base?.version) {
@@ -159,13 +167,11 @@ function observe(state: OpenState, item: RawItem | undefined): OpenState {
   const ownAttempt = findOwnAttempt(state.session, item);
   if (ownAttempt !== undefined) {
     const session = settle(state.session, ownAttempt, item);
-    const { action } = ownAttempt;
     // Any open question was about an earlier version. Only that of a delete still needs an answer.
     if (state.phase === "asking" && state.action === "delete" && item !== undefined) {
       return askBeforeDelete(session);
     }
-    const outcome = item?.degraded ? "degraded" : "stored";
-    return { phase: "editing", session, result: { action, outcome } };
+    return { phase: "editing", session, result: successOf(ownAttempt, item?.degraded === true) };
   }
 
   const session = { ...state.session, latest: item };
@@ -177,16 +183,33 @@ function observe(state: OpenState, item: RawItem | undefined): OpenState {
   return { ...state, session: hasChanges(session) ? { ...session, base: item } : reset(session) };
 }
 
-/** Shows the latest version, unless the user has changes, or a delete or a write is under way. */
+/** Shows the latest value, unless the user has changed it, or a delete or a write is under way. */
 function follow(state: OpenState): OpenState {
   const { session } = state;
-  if (state.phase === "asking" && state.action === "save" && !hasChanges(session)) {
-    return follow({ phase: "editing", session });
-  }
-  if (state.phase !== "editing" || hasChanges(session) || findConflict(session) === undefined) {
+  if (hasChanges(session) && !keepsValue(session)) {
     return state;
   }
-  return { phase: "editing", session: reset(session), result: keepFailure(state.result) };
+
+  // Such a draft overwrites nothing, so only a touch without a majority still needs an answer.
+  if (state.phase === "asking" && state.action === "save") {
+    const needsAnswer = state.concern === "no-majority" && hasChanges(session);
+    return needsAnswer ? state : follow({ phase: "editing", session });
+  }
+  if (state.phase !== "editing" || findConflict(session) === undefined) {
+    return state;
+  }
+
+  const next = reset(session);
+  const draft = { ...next.draft, ttl: session.draft.ttl };
+  // The success of a touch is not about the value, so it outlasts the writes to a busy key.
+  const { result } = state;
+  const wasTouch = result !== undefined && "op" in result && result.op === "touch";
+  const kept = wasTouch && session.latest !== undefined ? result : keepFailure(result);
+  return { phase: "editing", session: { ...next, draft }, result: kept };
+}
+
+function successOf({ action, write: { op } }: Attempt, isDegraded = false): Result {
+  return { action, op, outcome: isDegraded ? "degraded" : "stored" };
 }
 
 /** A success no longer describes a value that has changed since. A failure remains true. */
@@ -224,32 +247,34 @@ function begin(session: Session, action: Action): OpenState {
 
 function start(session: Session, action: Action, terms: Terms): OpenState {
   const { draft } = session;
-  const change = action === "delete" ? ({ op: "delete" } as const) : planSave(session, terms);
+  const change = action === "delete" ? ({ op: "delete" } as const) : planSave(session);
   const write = { key: draft.key, ...terms, ...change };
   return { phase: "writing", session, attempt: { action, write, draft } };
 }
 
-function planSave(session: Session, { precondition, mayDegrade }: Terms) {
+function planSave(session: Session) {
   const { base, draft, original } = session;
-  const isValueKept = base !== undefined && hasSameContent(draft, original);
-  const content = (isValueKept ? base : contentOf(draft)) ?? base;
+  const content = hasSameContent(draft, original) && base !== undefined ? base : contentOf(draft);
   const expiry = planExpiry(session);
   if (content === undefined || expiry === undefined) {
     throw new Error("The draft cannot be saved");
   }
 
-  // A touch needs a majority, and keeps the stored value, which only in `base` is the draft's.
-  const op = isValueKept && precondition.ifMatch === base.version && !mayDegrade ? "touch" : "put";
-  return { op, content, expiry } as const;
+  return keepsValue(session)
+    ? ({ op: "touch", expiry } as const)
+    : ({ op: "put", content, expiry } as const);
 }
 
-/** Returns the expiry of a save. An absent key has no time to keep, so it gets its former TTL. */
+/**
+ * Returns the expiry of a save. It keeps only an expiry time that the editor has seen, and so can
+ * name in a question. An absent key has no time to keep, so it gets its former TTL.
+ */
 export function planExpiry({ base, latest, draft }: Session): Expiry | undefined {
   const expiry = expiryOf(draft);
-  if (expiry !== "keep" || latest !== undefined) {
+  if (expiry !== "keep" || latest?.expiresAt !== undefined) {
     return expiry;
   }
-  return base === undefined ? "never" : lifetimeOf(base);
+  return latest === undefined && base !== undefined ? lifetimeOf(base) : "never";
 }
 
 function finish(state: OpenState & { phase: "writing" }, report: WriteReport): OpenState {
@@ -261,7 +286,7 @@ function finish(state: OpenState & { phase: "writing" }, report: WriteReport): O
       return {
         phase: "editing",
         session: settle(session, attempt, report.item),
-        result: { action: attempt.action, outcome: report.isDegraded ? "degraded" : "stored" },
+        result: successOf(attempt, report.isDegraded),
       };
     case "conflict":
       return resolveConflict(session, attempt, report.item);
@@ -272,7 +297,7 @@ function finish(state: OpenState & { phase: "writing" }, report: WriteReport): O
 
 function resolveConflict(session: Session, attempt: Attempt, item: RawItem | undefined): OpenState {
   const { action } = attempt;
-  const stored = { action, outcome: "stored" } as const;
+  const stored = successOf(attempt);
   if (action === "delete" && item === undefined) {
     return { phase: "editing", session: settle(session, attempt, item), result: stored };
   }
@@ -314,8 +339,7 @@ function fail(
   }
 
   // Only an atomic update can keep an expiry time, so such a save cannot degrade.
-  const keepsExpiry =
-    write.op === "put" && write.expiry === "keep" && session.latest?.expiresAt !== undefined;
+  const keepsExpiry = write.op === "put" && write.expiry === "keep";
   if (lacksMajority && !write.mayDegrade && !keepsExpiry) {
     const terms = { precondition: write.precondition, mayDegrade: true };
     return { phase: "asking", session, action, concern: "no-majority", terms };
@@ -332,7 +356,11 @@ function findOwnAttempt(session: Session, item: RawItem | undefined): Attempt | 
 
 /** Builds on a write that is stored, and keeps what the user has entered since it was sent. */
 function settle(session: Session, attempt: Attempt, item: RawItem | undefined): Session {
-  const { original } = open(attempt.write.key, item).session;
+  const opened = open(attempt.write.key, item).session;
+  // A touch may have kept another client's value, from which the draft was not made.
+  const isUnseen =
+    attempt.write.op === "touch" && !hasSameContent(opened.original, session.original);
+  const { base, original } = isUnseen ? session : opened;
   const draft = rebase(session.draft, { since: attempt.draft, onto: original });
-  return { ...session, base: item, latest: item, original, draft, unconfirmed: [] };
+  return { ...session, base, latest: item, original, draft, unconfirmed: [] };
 }

@@ -71,6 +71,9 @@ function describeState(state: EditorState): string {
   const { write } = state.attempt;
   const { ifMatch, ifNoneMatch } = write.precondition;
   const condition = `${ifNoneMatch === "*" ? "absent" : ifMatch}${write.mayDegrade ? ", degradable" : ""}`;
+  if (write.op === "touch") {
+    return `${text} touch ${write.expiry}${write.mayDegrade ? ", degradable" : ""}`;
+  }
   const content =
     write.op === "delete"
       ? ""
@@ -79,6 +82,7 @@ function describeState(state: EditorState): string {
 }
 
 const SAVING = [type("mine"), save];
+const TOUCHING = [edit({ ttl: "5ms" }), save];
 
 // prettier-ignore
 const CASES: [behaviour: string, opened: RawItem | undefined, steps: Input[], expected: string][] = [
@@ -88,34 +92,31 @@ const CASES: [behaviour: string, opened: RawItem | undefined, steps: Input[], ex
   ["keeps a draft when the key changes",      OLD, [type("mine"), observe(THEIRS)],                "[mine]*"],
   ["discards a draft for the latest version", OLD, [type("mine"), observe(THEIRS), discard],       "[theirs]"],
   ["saves nothing without changes",           OLD, [save],                                         "[old]"],
-  ["saves on condition of the base",          OLD, SAVING,                                         "[mine]* put mine keep if 1"],
+  ["saves on condition of the base",          OLD, SAVING,                                         "[mine]* put mine never if 1"],
   ["reports a stored save",                   OLD, [...SAVING, stored(MINE)],                      "[mine] stored"],
   ["shows a save as the node has stored it",  OLD, [...SAVING, stored(MINE), observe(item("tidy", "3"))], "[tidy] stored"],
   ["reports a degraded save",                 OLD, [...SAVING, stored(MINE, true)],                "[mine] degraded"],
-  ["ignores a second click",                  OLD, [...SAVING, type("more"), save],                "[more]* put mine keep if 1"],
-  ["keeps what is typed during a save",       OLD, [...SAVING, type("more"), stored(MINE), save],  "[more]* put more keep if 3"],
+  ["ignores a second click",                  OLD, [...SAVING, type("more"), save],                "[more]* put mine never if 1"],
+  ["keeps what is typed during a save",       OLD, [...SAVING, type("more"), stored(MINE), save],  "[more]* put more never if 3"],
   ["keeps an undo during a save",             OLD, [...SAVING, type("old"), stored(MINE)],         "[old]* stored"],
   ["keeps the draft of a failed save",        OLD, [...SAVING, failed("not-applied")],             "[mine]* not-applied"],
   ["ignores a read from before a write",      OLD, [...SAVING, stored(MINE), { type: "observed", item: undefined, writeCount: 0 }], "[mine] stored"],
 
   ["writes nothing for an expiry",            OLD, [type("mine"), edit({ ttl: "5ms" })],            "[mine]*"],
   ["saves the text with the expiry",          OLD, [type("mine"), edit({ ttl: "5ms" }), save],      "[mine]* put mine 5 if 1"],
-  ["saves an expiry without the value",       OLD, [edit({ ttl: "5ms" }), save],                    "[old]* touch old 5 if 1"],
+  ["saves an expiry without the value",       OLD, [edit({ ttl: "5ms" }), save],                    "[old]* touch 5"],
   ["saves no TTL without a unit",             OLD, [type("mine"), edit({ ttl: "30" }), save],      "[mine]*"],
   ["saves no malformed TTL",                  OLD, [edit({ ttl: "-1h" }), save],                   "[old]*"],
   ["writes nothing for a file",               OLD, [edit({ file: FILE })],                         "[old]*"],
-  ["saves a file",                            OLD, [edit({ file: FILE }), save],                   "[old]* put file keep if 1"],
+  ["saves a file",                            OLD, [edit({ file: FILE }), save],                   "[old]* put file never if 1"],
 
   ["asks about a known conflict",             OLD, [type("mine"), observe(THEIRS), save],          "[mine]* save? modified"],
   ["asks about a reported conflict",          OLD, [...SAVING, conflict(THEIRS)],                  "[mine]* save? modified"],
-  ["overwrites with the current text",        OLD, [...SAVING, conflict(THEIRS), type("more"), confirm], "[more]* put more keep if 2"],
-  ["overwrites no version after the question", OLD, [...SAVING, conflict(THEIRS), observe(THIRD), confirm], "[mine]* put mine keep if 2"],
+  ["overwrites with the current text",        OLD, [...SAVING, conflict(THEIRS), type("more"), confirm], "[more]* put more never if 2"],
+  ["overwrites no version after the question", OLD, [...SAVING, conflict(THEIRS), observe(THIRD), confirm], "[mine]* put mine never if 2"],
   ["asks again about a third version",        OLD, [...SAVING, conflict(THEIRS), confirm, conflict(THIRD)], "[mine]* save? modified-again"],
-  ["can then overwrite a busy key",           OLD, [...SAVING, conflict(THEIRS), confirm, conflict(THIRD), confirm], "[mine]* put mine keep if *"],
+  ["can then overwrite a busy key",           OLD, [...SAVING, conflict(THEIRS), confirm, conflict(THIRD), confirm], "[mine]* put mine never if *"],
   ["keeps the draft on Cancel",               OLD, [...SAVING, conflict(THEIRS), cancel],          "[mine]*"],
-  ["overwrites with the shown value for a TTL", OLD, [edit({ ttl: "5ms" }), save, conflict(THEIRS), confirm], "[old]* put old 5 if 2"],
-  ["does so on a busy key",                   OLD, [edit({ ttl: "5ms" }), save, conflict(THEIRS), confirm, conflict(THIRD), confirm], "[old]* put old 5 if *"],
-  ["does so without a majority",              OLD, [edit({ ttl: "5ms" }), save, conflict(THEIRS), confirm, noMajority, confirm], "[old]* put old 5 if 2, degradable"],
   ["follows the key after an undo",           OLD, [type("mine"), observe(THEIRS), type("old")],   "[theirs]"],
   ["follows it after a TTL is cleared",       OLD, [edit({ ttl: "1h" }), observe(THEIRS), edit({ ttl: "" })], "[theirs]"],
   ["follows it after a file is removed",      OLD, [edit({ file: FILE }), observe(), edit({ file: undefined })], "[]"],
@@ -123,6 +124,14 @@ const CASES: [behaviour: string, opened: RawItem | undefined, steps: Input[], ex
   ["asks nothing about a save that is undone", OLD, [...SAVING, type("old"), conflict(THEIRS)],    "[theirs]"],
   ["follows the key after a failed delete",   OLD, [remove, observe(THEIRS), confirm, failed("not-applied")], "[theirs] not-applied"],
   ["asks anew if the key goes meanwhile",     OLD, [...SAVING, conflict(THEIRS), confirm, conflict()], "[mine]* save? gone"],
+
+  ["keeps an expiry time that it has seen",   OLD, [...SAVING, conflict(item("theirs", "2", HOUR_MS)), confirm], "[mine]* put mine keep if 2"],
+  ["follows the value beside a new TTL",      OLD, [edit({ ttl: "5ms" }), observe(THEIRS), save],  "[theirs]* touch 5"],
+  ["reports a touch of a busy key",           OLD, [...TOUCHING, stored(THEIRS), observe(THIRD)],  "[third] stored"],
+  ["touches once an edit is undone",          OLD, [...SAVING, conflict(THEIRS), edit({ ttl: "5ms" }), type("old"), save], "[theirs]* touch 5"],
+  ["overwrites no value that a touch has kept", OLD, [...TOUCHING, type("mine"), stored(THEIRS), save], "[mine]* save? modified"],
+  ["builds on a touch of its own value",      OLD, [...TOUCHING, type("mine"), stored(item("old", "2", 5)), save], "[mine]* put mine keep if 2"],
+  ["asks if a touch finds no key",            OLD, [...TOUCHING, conflict(), confirm],             "[old]* put old 5 if absent"],
 
   ["asks before it restores a key",           EXPIRING, [...SAVING, conflict()],                   "[mine]* save? gone"],
   ["restores a key with its TTL",             EXPIRING, [...SAVING, conflict(), confirm],          `[mine]* put mine ${HOUR_MS} if absent`],
@@ -140,16 +149,16 @@ const CASES: [behaviour: string, opened: RawItem | undefined, steps: Input[], ex
   ["recognizes its own write in a read",      OLD, [...SAVING, failed("unknown"), observe(MINE)],  "[mine] stored"],
   ["says if only a degraded read has it",     OLD, [...SAVING, failed("unknown"), observe({ ...MINE, degraded: true })], "[mine] degraded"],
   ["recognizes it in a conflict",             OLD, [...SAVING, failed("partial"), save, conflict(MINE)], "[mine] stored"],
-  ["continues from its own write",            OLD, [...SAVING, failed("unknown"), type("more"), save, conflict(MINE)], "[more]* put more keep if 3"],
+  ["continues from its own write",            OLD, [...SAVING, failed("unknown"), type("more"), save, conflict(MINE)], "[more]* put more never if 3"],
   ["takes no other write for its own",        OLD, [...SAVING, failed("unknown"), observe(THEIRS)], "[mine]* unknown"],
   ["takes no other expiry for its own",       OLD, [edit({ ttl: "1h" }), save, failed("unknown"), observe(item("old", "2"))], "[old]* unknown"],
   ["deletes its own write that it sees late", OLD, [...SAVING, failed("unknown"), remove, observe(MINE), confirm], "[mine] delete if 3"],
   ["recognizes its own delete",               OLD, [remove, confirm, failed("unknown"), observe()], "[] stored"],
 
   ["asks without a majority",                 OLD, [...SAVING, noMajority],                        "[mine]* save? no-majority"],
-  ["then lets the write degrade",             OLD, [...SAVING, noMajority, confirm],               "[mine]* put mine keep if 1, degradable"],
+  ["then lets the write degrade",             OLD, [...SAVING, noMajority, confirm],               "[mine]* put mine never if 1, degradable"],
   ["asks before an overwrite degrades",       OLD, [...SAVING, conflict(THEIRS), confirm, noMajority], "[mine]* save? no-majority"],
-  ["sets an expiry without one by a put",     OLD, [edit({ ttl: "5ms" }), save, noMajority, confirm], "[old]* put old 5 if 1, degradable"],
+  ["lets a touch degrade",                    OLD, [...TOUCHING, noMajority, observe(THEIRS), confirm], "[old]* touch 5, degradable"],
   ["cannot keep an expiry without one",       EXPIRING, [...SAVING, noMajority],                   "[mine]* not-applied"],
 
   ["creates only an absent key",              undefined, SAVING,                                   "[mine]* put mine never if absent"],

@@ -13,12 +13,14 @@ export interface Terms {
   mayDegrade: boolean;
 }
 
-/** A `touch` sends only the expiry. Its content is the value that it is expected to keep. */
+/** A `touch` changes only the expiry of whatever value it finds, so it ignores the precondition. */
 export type Write = Terms & { key: string } & (
-    { op: "put" | "touch"; content: Content; expiry: Expiry } | { op: "delete" }
+    | { op: "put"; content: Content; expiry: Expiry }
+    | { op: "touch"; expiry: Expiry }
+    | { op: "delete" }
   );
 
-type ValueWrite = Extract<Write, { op: "put" | "touch" }>;
+type Put = Extract<Write, { op: "put" }>;
 type ValueResult = WriteResult & { expiresAt?: number };
 
 export type WriteReport =
@@ -54,6 +56,10 @@ export function readItem(
 export function isResultOf(write: Write, item: RawItem | undefined): boolean {
   if (write.op === "delete" || item === undefined) {
     return write.op === "delete" && item === undefined;
+  }
+
+  if (write.op === "touch") {
+    return hasExpiry(item, write.expiry);
   }
 
   const { value, contentType } = write.content;
@@ -92,7 +98,7 @@ async function send(client: Client, write: Write): Promise<WriteReport> {
   // Read first. A browser may resend a request unnoticed, so any write that meets an outage has an
   // unknown outcome. If this read meets it instead, the write is certain not to be stored.
   const current = await readItem(client, key, { r: mayDegrade ? "prefer-quorum" : "quorum" });
-  if (!holds(precondition, current)) {
+  if (write.op !== "touch" && !holds(precondition, current)) {
     return { type: "conflict", item: current };
   }
 
@@ -102,38 +108,38 @@ async function send(client: Client, write: Write): Promise<WriteReport> {
     return { type: "stored", item: undefined, isDegraded: degraded === true };
   }
 
-  const keepsExpiry = write.expiry === "keep" && current?.expiresAt !== undefined;
-  const result = await (keepsExpiry
-    ? replaceValue(client, write)
-    : sendValue(client, write, condition));
-  if (result === undefined) {
+  const ttlMs = typeof write.expiry === "number" ? write.expiry : undefined;
+  if (write.op === "touch" && !mayDegrade) {
+    if ((await client.touch(key, { ttlMs })) === undefined) {
+      return { type: "conflict", item: undefined };
+    }
+    // A touch does not return the value. If this read fails, the next poll corrects the older one.
+    const item = await readItem(client, key).catch(() => current);
+    return { type: "stored", item, isDegraded: false };
+  }
+
+  // A touch needs a majority. Without one, write back the value that was just read.
+  const content = write.op === "put" ? write.content : current;
+  if (content === undefined) {
     return { type: "conflict", item: undefined };
   }
 
-  const { value, contentType } = write.content;
+  const { value, contentType } = content;
+  const result: ValueResult = await (write.op === "put" && write.expiry === "keep"
+    ? replaceValue(client, write)
+    : client.put(key, value, { ...condition, contentType, ttlMs }));
+
   const { version, degraded } = result;
   const modifiedAt = Date.now();
-  const expiresAt = typeof write.expiry === "number" ? modifiedAt + write.expiry : result.expiresAt;
+  const expiresAt = ttlMs === undefined ? result.expiresAt : modifiedAt + ttlMs;
   const item = { key, version, value, contentType, size: value.length, modifiedAt, expiresAt };
   return { type: "stored", item, isDegraded: degraded === true };
-}
-
-/** Returns undefined if the write builds on a key that no longer exists. */
-function sendValue(
-  client: Client,
-  { op, key, content: { value, contentType }, expiry }: ValueWrite,
-  condition: Preconditions,
-): Promise<ValueResult | undefined> {
-  const ttlMs = typeof expiry === "number" ? expiry : undefined;
-  return op === "touch"
-    ? client.touch(key, { ...condition, ttlMs })
-    : client.put(key, value, { ...condition, contentType, ttlMs });
 }
 
 /** Has the node keep the expiry time. A TTL computed here would depend on the browser's clock. */
 function replaceValue(
   client: Client,
-  { key, precondition, content: { value, contentType } }: ValueWrite,
+  { key, precondition, content: { value, contentType } }: Put,
 ): Promise<ValueResult> {
   // `update` takes no precondition, but it calls this function again if the key changes before the
   // write, so a check in here is as good as one.

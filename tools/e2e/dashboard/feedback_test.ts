@@ -85,14 +85,16 @@ describe("The feedback of the dashboard's editor", function () {
     await text("Not deleted.").waitFor();
   });
 
-  it("overwrites with the value and the type on the screen, if only the TTL is new", async () => {
-    await openKey("mine");
+  it("overwrites with the value and the type on the screen", async () => {
+    await openKey("old");
+    await valueField().fill("mine");
     await tab.page.getByLabel("TTL").fill("1h");
     await node.put(key, { theirs: true });
     await text("Another client has modified this key").waitFor();
 
     await button("Save").click();
     expect(await tab.page.getByLabel("Type").inputValue()).to.match(/^text\/plain/);
+    await text("with a TTL of 1 hour.").waitFor();
     await text("The stored value: application/json").waitFor();
     await button("Overwrite").click();
 
@@ -101,6 +103,47 @@ describe("The feedback of the dashboard's editor", function () {
     expect(await node.entry(key))
       .to.include({ value: "mine" })
       .and.to.have.property("expiresAt");
+  });
+
+  it("says whether an overwritten value will expire", async () => {
+    await openKey("old");
+    await valueField().fill("mine");
+    await node.touch(key, { ttlMs: 60_000 });
+
+    await button("Save").click();
+    await text(/Overwriting .* expires at .*\d\d:\d\d/).waitFor();
+    await node.touch(key);
+    await text(/Overwriting .* no TTL/).waitFor();
+    await button("Overwrite").click();
+    await button("Overwrite any version").waitFor();
+
+    // The editor does not learn of this TTL, so its question cannot name it.
+    await tab.page.route(/explain/, () => undefined);
+    await tab.page.waitForRequest(/explain/);
+    await node.touch(key, { ttlMs: 60_000 });
+    await button("Overwrite any version").click();
+
+    await text("Saved.").waitFor();
+    expect((await node.entry(key))?.expiresAt).to.equal(undefined);
+  });
+
+  it("changes only the TTL of a busy counter, and loses no increment", async () => {
+    await openKey(0);
+    let count = 0;
+    const counting = waitUntil("the counter has a TTL", async () => {
+      await node.increment(key);
+      count++;
+      return (await node.entry(key))?.expiresAt !== undefined;
+    });
+
+    await tab.page.getByLabel("TTL").fill("1h");
+    await button("Save").click();
+    await counting;
+    await node.increment(key);
+
+    await showsValue(String(count + 1));
+    await text("Saved.").waitFor();
+    expect(await node.get(key)).to.equal(count + 1);
   });
 
   it("shows the other client's value after an undo", async () => {
