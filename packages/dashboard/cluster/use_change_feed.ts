@@ -46,7 +46,12 @@ export function useChangeFeed(): Feed {
 
   /** The client reconnects without telling its caller, so its requests are observed here. */
   const observedFetch: Fetch = async (url, init) => {
-    // A request is sent only while there is no stream.
+    // The client also checks the node's health beside a working stream, which says nothing about it.
+    if (!new URL(url).pathname.endsWith("/watch")) {
+      return fetch(url, init);
+    }
+
+    // A watch is requested only while there is no stream.
     if (feed.current.startedAt !== undefined) {
       interrupt(feed.current.error);
     }

@@ -77,7 +77,7 @@ export type EditorState = { phase: "loading"; key: string } | OpenState;
 
 export type EditorEvent =
   /** A read has returned. `writeCount` is that of the session when the read began. */
-  | { type: "observed"; item: RawItem | undefined; writeCount: number }
+  | { type: "observed"; item: RawItem | undefined; isDegraded: boolean; writeCount: number }
   | { type: "edit"; change: Partial<Draft> }
   | { type: Action | "confirm" | "cancel" | "discard" }
   | WriteReport;
@@ -108,7 +108,7 @@ function apply(state: OpenState, event: EditorEvent): OpenState {
       // A read that has overlapped a write may show the key as it was before.
       return state.phase === "writing" || event.writeCount !== session.writeCount
         ? state
-        : observe(state, event.item);
+        : observe(event.isDegraded ? state : endDegraded(state, event.item), event);
     case "save":
       return state.phase === "editing" && canSave(session) ? begin(session, "save") : state;
     case "delete":
@@ -155,7 +155,19 @@ function edit(state: OpenState, change: Partial<Draft>): OpenState {
   return { phase: "editing", session, result: keepFailure(state.result) };
 }
 
-function observe(state: OpenState, item: RawItem | undefined): OpenState {
+/** A read by a majority ends the warning of a degraded write: it has that write, or a later one. */
+function endDegraded(state: OpenState, item: RawItem | undefined): OpenState {
+  if (state.phase !== "editing" || state.result?.outcome !== "degraded") {
+    return state;
+  }
+  const isStored = item?.version === state.session.base?.version;
+  return { ...state, result: isStored ? { ...state.result, outcome: "stored" } : undefined };
+}
+
+function observe(
+  state: OpenState,
+  { item, isDegraded }: EditorEvent & { type: "observed" },
+): OpenState {
   const { base, latest } = state.session;
   // Distrust a lower version only in a degraded read. It may be an update that has overruled a
   // degraded write.
@@ -171,7 +183,7 @@ function observe(state: OpenState, item: RawItem | undefined): OpenState {
     if (state.phase === "asking" && state.action === "delete" && item !== undefined) {
       return askBeforeDelete(session);
     }
-    return { phase: "editing", session, result: successOf(ownAttempt, item?.degraded === true) };
+    return { phase: "editing", session, result: successOf(ownAttempt, isDegraded) };
   }
 
   const session = { ...state.session, latest: item };

@@ -45,10 +45,10 @@ const conflict = (item?: RawItem): Input => ({ type: "conflict", item });
 const failed = (outcome: WriteOutcome, lacksMajority = false): Input => {
   return { type: "failed", outcome, reason: "Any reason", lacksMajority };
 };
-const observe = (item?: RawItem): Input => {
+const observe = (item?: RawItem, isDegraded = item?.degraded === true): Input => {
   return (state) => {
     const writeCount = state.phase === "loading" ? 0 : state.session.writeCount;
-    return { type: "observed", item, writeCount };
+    return { type: "observed", item, isDegraded, writeCount };
   };
 };
 const noMajority = failed("not-applied", true);
@@ -96,11 +96,16 @@ const CASES: [behaviour: string, opened: RawItem | undefined, steps: Input[], ex
   ["reports a stored save",                   OLD, [...SAVING, stored(MINE)],                      "[mine] stored"],
   ["shows a save as the node has stored it",  OLD, [...SAVING, stored(MINE), observe(item("tidy", "3"))], "[tidy] stored"],
   ["reports a degraded save",                 OLD, [...SAVING, stored(MINE, true)],                "[mine] degraded"],
+  ["warns until a majority has the save",     OLD, [...SAVING, stored(MINE, true), observe({ ...MINE, degraded: true })], "[mine] degraded"],
+  ["then reports it as stored",               OLD, [...SAVING, stored(MINE, true), observe(MINE)], "[mine] stored"],
+  ["ends the warning if the save is replaced", OLD, [...SAVING, type("more"), stored(MINE, true), observe(THIRD)], "[more]*"],
+  ["warns until a majority has a delete",     OLD, [remove, confirm, failed("unknown"), observe(undefined, true)], "[] degraded"],
+  ["then reports that as stored",             OLD, [remove, confirm, stored(undefined, true), observe()], "[] stored"],
   ["ignores a second click",                  OLD, [...SAVING, type("more"), save],                "[more]* put mine never if 1"],
   ["keeps what is typed during a save",       OLD, [...SAVING, type("more"), stored(MINE), save],  "[more]* put more never if 3"],
   ["keeps an undo during a save",             OLD, [...SAVING, type("old"), stored(MINE)],         "[old]* stored"],
   ["keeps the draft of a failed save",        OLD, [...SAVING, failed("not-applied")],             "[mine]* not-applied"],
-  ["ignores a read from before a write",      OLD, [...SAVING, stored(MINE), { type: "observed", item: undefined, writeCount: 0 }], "[mine] stored"],
+  ["ignores a read from before a write",      OLD, [...SAVING, stored(MINE), { type: "observed", item: undefined, isDegraded: false, writeCount: 0 }], "[mine] stored"],
 
   ["writes nothing for an expiry",            OLD, [type("mine"), edit({ ttl: "5ms" })],            "[mine]*"],
   ["saves the text with the expiry",          OLD, [type("mine"), edit({ ttl: "5ms" }), save],      "[mine]* put mine 5 if 1"],

@@ -8,7 +8,7 @@ import { FileField, ValueField } from "./draft_fields.tsx";
 import { EditorActions, Feedback, ResultNote } from "./editor_actions.tsx";
 import { hasChanges, type OpenState } from "./editor_state.ts";
 import { KeyMetadata } from "./key_metadata.tsx";
-import { type Dispatch, type Observation, useEditor, useObservation } from "./use_editor.ts";
+import { type Dispatch, useEditor, useObservation } from "./use_editor.ts";
 
 export interface KeyEditorProps {
   client: Client;
@@ -31,7 +31,7 @@ export function KeyEditor({ client, keyName, canWrite }: KeyEditorProps): JSX.El
       <p class="key title" ref={title} tabIndex={-1}>
         {keyName}
       </p>
-      {observation.value && isDegraded(observation.value) && <DegradedNote subject="value" />}
+      {observation.value?.isDegraded && <DegradedNote subject="value" />}
       {state.phase !== "loading" && (
         <Body
           state={state}
@@ -42,12 +42,6 @@ export function KeyEditor({ client, keyName, canWrite }: KeyEditorProps): JSX.El
       )}
     </Panel>
   );
-}
-
-/** An absent key has no entry that could carry the mark, so its replicas are counted instead. */
-function isDegraded({ item, diagnostics: { versions } }: Observation): boolean {
-  const answerCount = versions.filter(({ error }) => error === undefined).length;
-  return item === undefined ? answerCount <= versions.length / 2 : item.degraded === true;
 }
 
 function Body(props: {

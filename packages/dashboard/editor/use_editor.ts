@@ -14,6 +14,8 @@ export type Dispatch = (event: EditorEvent) => void;
 export interface Observation {
   item: RawItem | undefined;
   diagnostics: KeyDiagnostics;
+  /** Whether fewer than a majority of the replicas have answered. */
+  isDegraded: boolean;
 }
 
 /** Returns the state of a key's editor, which is `initial` unless the key has unsaved work. */
@@ -58,14 +60,19 @@ export function useObservation(
     const writeCount =
       state === undefined || state.phase === "loading" ? 0 : state.session.writeCount;
 
-    // A value may be large, so it is read again only if its replicas say something new.
+    // A value may be large, so it is read again only if it was degraded, or has changed.
     const diagnostics = await client.explain(key, { signal });
-    const isUnchanged = previous !== undefined && isStillValid(previous, diagnostics);
+    const isUnchanged = previous?.isDegraded === false && isStillValid(previous, diagnostics);
     const item = isUnchanged ? previous.item : await readItem(client, key, { signal });
 
+    // An absent key has no entry that could carry the mark, so its replicas are counted instead.
+    const { versions } = diagnostics;
+    const answerCount = versions.filter(({ error }) => error === undefined).length;
+    const isDegraded = item ? item.degraded === true : answerCount <= versions.length / 2;
+
     signal.throwIfAborted();
-    dispatch({ type: "observed", item, writeCount });
-    return { item, diagnostics };
+    dispatch({ type: "observed", item, isDegraded, writeCount });
+    return { item, diagnostics, isDegraded };
   }
 
   return usePolling(observe, [client, key]);

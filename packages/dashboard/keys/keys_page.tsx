@@ -93,7 +93,8 @@ function useLiveListing(
       return undefined;
     }
 
-    if (previous !== undefined) {
+    // Do not wait after a degraded page. The return of the majority is no change to any key.
+    if (previous !== undefined && !previous.degraded) {
       const waiting = AbortSignal.any([signal, AbortSignal.timeout(MAX_WAIT_MS)]);
       const changes = client.watch({ prefix, after: previous.watchCursor, signal: waiting });
       // If the watch fails, the list below is merely fetched more often, and reports its own error.
