@@ -26,8 +26,7 @@ describe("A repeated press in the dashboard's editor", function () {
     await tab.page.waitForTimeout(GAP_MS);
     await mouse.down({ clickCount });
     await mouse.up({ clickCount });
-    // The second click must not have focused a button either.
-    await tab.page.keyboard.press("Enter");
+    expect(await tab.page.locator("button:focus:enabled").count()).to.equal(0);
   }
 
   async function pressTwice(target: Locator, name: string, isHeld = false): Promise<void> {
@@ -49,7 +48,14 @@ describe("A repeated press in the dashboard's editor", function () {
   const modify = () => node.put(key, "theirs");
   const loseMajority = () =>
     tab.page.route(/r=quorum/, (route) =>
-      route.fulfill({ status: 503, json: { code: "quorum-unavailable", detail: "No majority" } }),
+      route.fulfill({
+        status: 503,
+        json: {
+          type: "urn:dnd:error:quorum-unavailable",
+          code: "quorum-unavailable",
+          detail: "No majority",
+        },
+      }),
     );
 
   /** The steps that raise a question, each a button or another client's act, and its answer. */
@@ -68,11 +74,13 @@ describe("A repeated press in the dashboard's editor", function () {
       it(`raises, cancels and confirms "${answer}" once for ${name}`, async () => {
         // The value fills the screen, so that the buttons move whenever a question comes or goes.
         await tab.page.setViewportSize({ width: 1280, height: 600 });
-        await node.put(key, "old");
         await tab.page.goto(`http://${node.webAddress}/#keys?key=${key}`);
-        await valueField().fill(DRAFT);
 
-        async function raise(): Promise<void> {
+        async function raise(value: string): Promise<void> {
+          await node.put(key, value);
+          await tab.showsValue(value);
+          await valueField().fill(DRAFT);
+
           for (const step of steps) {
             await (typeof step === "string" ? gesture(button(step)) : step());
             if (typeof step === "string") {
@@ -82,15 +90,15 @@ describe("A repeated press in the dashboard's editor", function () {
           await button(answer).waitFor();
         }
 
-        await raise();
+        await raise("first");
         const stored = await node.get(key);
         await gesture(button("Cancel"));
-        expect(await valueField().inputValue()).to.include(DRAFT.trim());
+        expect(await valueField().inputValue()).to.equal(DRAFT);
         expect(await button("Cancel").count()).to.equal(0);
         expect(await node.get(key)).to.equal(stored);
 
-        await valueField().fill(DRAFT);
-        await raise();
+        await button("Discard changes").press("Enter");
+        await raise("second");
         await gesture(button(answer));
         await text(/^(Saved|Deleted)\./).waitFor();
         expect(await button("Cancel").count()).to.equal(0);

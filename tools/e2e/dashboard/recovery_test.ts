@@ -24,8 +24,10 @@ describe("The dashboard of a node whose two peers pause and return", function ()
   it("does not call the feed out of date while its rows arrive", async () => {
     await tab.page.goto(survivor.url);
     await text("No changes since").waitFor();
+    // The client checks a node that is cut off. Let no such check succeed after the peers' return.
+    await tab.page.route(/health\/ready/, () => undefined);
     pause();
-    await tab.page.waitForResponse(/health\/ready/);
+    await tab.page.waitForRequest(/health\/ready/);
     await text(/Degraded: .* this list/).waitFor();
 
     resume();
