@@ -46,7 +46,7 @@ export function useChangeFeed(): Feed {
 
   /** The client reconnects without telling its caller, so its requests are observed here. */
   const observedFetch: Fetch = async (url, init) => {
-    // The client also checks the node's health beside a working stream, which says nothing about it.
+    // The client also sends health checks, whose results say nothing about the stream.
     if (!new URL(url).pathname.endsWith("/watch")) {
       return fetch(url, init);
     }
