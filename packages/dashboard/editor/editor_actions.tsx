@@ -179,14 +179,15 @@ function wordQuestion(state: OpenState & { phase: "asking" }): { message: string
   const { session, action, concern } = state;
   const { base, draft } = session;
   const expiry = describeExpiry(session);
+  const loss = hasChanges(session) ? " Deleting discards your unsaved changes." : "";
   const effect =
     action === "save"
       ? ` Overwriting stores the value and the type shown here, with ${expiry}.`
-      : "";
+      : loss;
 
   switch (concern) {
     case "irreversible":
-      return { message: `Permanently delete ${draft.key}?`, label: "Delete key" };
+      return { message: `Permanently delete ${draft.key}?${effect}`, label: "Delete key" };
     case "modified":
       return {
         message: MODIFIED + effect,

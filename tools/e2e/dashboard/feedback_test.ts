@@ -198,6 +198,15 @@ describe("The feedback of the dashboard's editor", function () {
     await eventually(async () => expect(await node.get(key)).to.equal("12345-A"));
   });
 
+  it("says that a delete discards the draft", async () => {
+    await openKey("old");
+    await valueField().fill("mine");
+
+    await button("Delete").click();
+
+    expect(await text("Permanently delete").textContent()).to.include("unsaved changes");
+  });
+
   it("names the exact TTL with which it creates a key again", async () => {
     await openKey("old");
     await tab.page.getByLabel("TTL").fill("90m");
