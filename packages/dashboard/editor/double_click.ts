@@ -3,8 +3,11 @@
 
 const CONTROLS = ".editor :is(button, a, label, summary)";
 
-/** Not every device counts clicks, so two at the same point within this time are a double click. */
+/** Not every device counts clicks, so two at the same place within this time are a double click. */
 const DOUBLE_CLICK_MS = 500;
+
+/** Unlike a mouse, a finger does not hit the same pixel twice. */
+const TAP_DRIFT_PX = 24;
 
 /** Keeps a repeated click from any control of the editor but the one that the first has hit. */
 export function guardDoubleClicks(): void {
@@ -29,5 +32,7 @@ export function guardDoubleClicks(): void {
 /** `detail` is the click count, which is 0 for a click that comes from the keyboard. */
 function repeats({ detail, x, y, timeStamp }: MouseEvent, first: MouseEvent): boolean {
   const isSoon = timeStamp - first.timeStamp < DOUBLE_CLICK_MS;
-  return detail > 1 || (detail === 1 && isSoon && x === first.x && y === first.y);
+  const maxDriftPx = matchMedia("(pointer: coarse)").matches ? TAP_DRIFT_PX : 0;
+  const isNear = Math.hypot(x - first.x, y - first.y) <= maxDriftPx;
+  return detail > 1 || (detail === 1 && isSoon && isNear);
 }

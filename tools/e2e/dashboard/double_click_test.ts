@@ -6,6 +6,7 @@ import { useTab } from "./_test_tab.ts";
 
 /** Long enough for the page to change between the two presses. */
 const GAP_MS = 80;
+const READING_MS = 1000;
 const DRAFT = "draft\n".repeat(30);
 
 describe("A repeated press in the dashboard's editor", function () {
@@ -13,19 +14,38 @@ describe("A repeated press in the dashboard's editor", function () {
   const { button, text, valueField } = tab;
   const key = "k";
   let node: DndNode;
+  let lastStartMs = 0;
 
   before(async () => {
     node = await createNode({ ephemeral: true, http: { webPort: 0 } });
   });
 
+  beforeEach(() => void (lastStartMs = 0));
   after(() => node?.close());
 
-  async function clickTwice(target: Locator, clickCount: number): Promise<void> {
-    const { mouse } = tab.page;
-    await target.click();
+  /** The events carry their own times, because a busy machine may send the second one late. */
+  async function clickTwice(target: Locator, clickCount: number, driftPx = 0): Promise<void> {
+    const session = await tab.page.context().newCDPSession(tab.page);
+    await session.send("Emulation.setTouchEmulationEnabled", { enabled: driftPx > 0 });
+    await target.click({ trial: true });
+    const { x, y } = await target.evaluate((element) => {
+      const { left, top, width, height } = element.getBoundingClientRect();
+      return { x: left + width / 2, y: top + height / 2 };
+    });
+
+    async function click(atMs: number, place: { x: number; clickCount: number }): Promise<void> {
+      for (const type of ["mousePressed", "mouseReleased"] as const) {
+        const event = { type, button: "left", timestamp: atMs / 1000, y, ...place } as const;
+        await session.send("Input.dispatchMouseEvent", event);
+      }
+    }
+
+    // Each gesture starts well after the last, as it does for a user who reads the question.
+    const startMs = Math.max(Date.now(), lastStartMs + READING_MS);
+    lastStartMs = startMs;
+    await click(startMs, { x, clickCount: 1 });
     await tab.page.waitForTimeout(GAP_MS);
-    await mouse.down({ clickCount });
-    await mouse.up({ clickCount });
+    await click(startMs + GAP_MS, { x: x + driftPx, clickCount });
     expect(await tab.page.locator("button:focus:enabled").count()).to.equal(0);
   }
 
@@ -39,7 +59,7 @@ describe("A repeated press in the dashboard's editor", function () {
 
   const GESTURES: Record<string, (target: Locator) => Promise<void>> = {
     "a double click": (target) => clickTwice(target, 2),
-    "two taps": (target) => clickTwice(target, 1),
+    "two taps": (target) => clickTwice(target, 1, 5),
     "Enter twice": (target) => pressTwice(target, "Enter"),
     "Space twice": (target) => pressTwice(target, "Space"),
     "a held Enter": (target) => pressTwice(target, "Enter", true),
