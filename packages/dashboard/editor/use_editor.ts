@@ -60,15 +60,21 @@ export function useObservation(
     const writeCount =
       state === undefined || state.phase === "loading" ? 0 : state.session.writeCount;
 
-    // A value may be large, so it is read again only if it was degraded, or has changed.
     const diagnostics = await client.explain(key, { signal });
-    const isUnchanged = previous?.isDegraded === false && isStillValid(previous, diagnostics);
-    const item = isUnchanged ? previous.item : await readItem(client, key, { signal });
-
-    // An absent key has no entry that could carry the mark, so its replicas are counted instead.
     const { versions } = diagnostics;
     const answerCount = versions.filter(({ error }) => error === undefined).length;
-    const isDegraded = item ? item.degraded === true : answerCount <= versions.length / 2;
+    const hasMajority = answerCount > versions.length / 2;
+
+    // A value may be large, so it is read again only if it has changed, or if a majority can now
+    // confirm a degraded read.
+    const isCurrent =
+      previous !== undefined &&
+      isStillValid(previous, diagnostics) &&
+      !(previous.isDegraded && hasMajority);
+    const item = isCurrent ? previous.item : await readItem(client, key, { signal });
+
+    // An absent key has no entry that could carry the mark, so its replicas are counted instead.
+    const isDegraded = item ? item.degraded === true : !hasMajority;
 
     signal.throwIfAborted();
     dispatch({ type: "observed", item, isDegraded, writeCount });

@@ -55,6 +55,24 @@ describe("The dashboard of a node whose two peers pause and return", function ()
     expect(item).to.include({ value: "old" }).and.to.have.property("expiresAt");
   });
 
+  it("does not read an unchanged value again until the majority returns", async () => {
+    await eventually(() => survivor.client.put("large", "old", { w: "all" }));
+    await tab.page.goto(`${survivor.url}/#keys?key=large`);
+    await showsValue("old");
+    pause();
+    await text(/Degraded: .* this value/).waitFor();
+
+    const urls: string[] = [];
+    tab.page.on("request", (request) => /large/.test(request.url()) && urls.push(request.url()));
+    await eventually(async () => {
+      const polls = urls.map((url) => (/explain/.test(url) ? "explain" : "read"));
+      expect(polls.join()).to.include("explain,explain");
+    });
+
+    resume();
+    await showsNoWarning();
+  });
+
   it("ends the warning of a degraded delete", async () => {
     await eventually(() => survivor.client.put("deleted", "old", { w: "all" }));
     await tab.page.goto(`${survivor.url}/#keys?key=deleted`);
