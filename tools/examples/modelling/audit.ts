@@ -3,7 +3,7 @@ import type { Transaction } from "@dnd/client";
 import { key } from "./keys.ts";
 
 export async function audit(tx: Transaction, subject: string, event: object): Promise<void> {
-  const count = (await tx.get<number>(key("audit-counts", subject))) ?? 0;
-  tx.put(key("audit-counts", subject), count + 1);
-  tx.put(key("audit", subject, count + 1), event);
+  tx.increment(key("audit-counts", subject));
+  const count = await tx.get<number>(key("audit-counts", subject));
+  tx.put(key("audit", subject, Number(count)), event);
 }

@@ -25,7 +25,9 @@ function replace(dnd: Client, job: Job, writes: Writes | void): Promise<boolean>
       return false;
     }
     tx.delete(jobKey(job));
-    await writes?.(tx);
+    if (typeof writes === "function") {
+      await writes(tx);
+    }
     return true;
   });
 }

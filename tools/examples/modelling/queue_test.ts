@@ -101,6 +101,26 @@ describe("The job queue, on three nodes", function () {
     expect(startTimes[0]).to.be.at.least(dueMs);
   });
 
+  it("uses the default for an option that is undefined", async () => {
+    const unset: object = { leaseMs: undefined };
+    startWorker(count, unset);
+
+    await add(0);
+
+    await expectEachCompletedOnce(1);
+  });
+
+  it("completes a job whose handler returns something other than writes", async () => {
+    const sendMail = () => Promise.resolve({ messageId: "1" });
+    const policy = { leaseMs: HOUR_MS, retryMs: 1, maxAttempts: 5 };
+    await add(0);
+    const [job] = await readJobs();
+
+    await attempt(client(), job as Job, sendMail as unknown as Handler, policy);
+
+    expect(await readJobs()).to.deep.equal([]);
+  });
+
   it("runs no more jobs at once than its concurrency, and finishes them when stopped", async () => {
     await Promise.all(range(6).map((payload) => add(payload)));
     const gate = Promise.withResolvers<void>();

@@ -51,6 +51,15 @@ describe("The recipes for modelling data, on three nodes", function () {
       );
       expect(await client().get("balance")).to.equal(60);
     });
+
+    it("keep every entry that one transaction appends concurrently", async () => {
+      const events = [{ action: "paid" }, { action: "shipped" }];
+
+      await client().transact((tx) => Promise.all(events.map((each) => audit(tx, "order", each))));
+
+      const trail = await readAll(client(), key("audit", "order", ""));
+      expect([...trail.values()]).to.deep.equal(events);
+    });
   });
 
   describe("users", () => {

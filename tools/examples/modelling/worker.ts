@@ -20,7 +20,8 @@ const sleep = (ms: number, signal: AbortSignal) => setTimeout(ms, 0, { signal })
 
 export async function work(dnd: Client, handle: Handler, options: WorkOptions): Promise<void> {
   const { signal, concurrency = 16, tickMs = 250, onError = console.error } = options;
-  const policy = { leaseMs: 30_000, retryMs: 1_000, maxAttempts: 5, ...options };
+  const { leaseMs = 30_000, retryMs = 1_000, maxAttempts = 5 } = options;
+  const policy = { leaseMs, retryMs, maxAttempts };
   const jobs = new Map<string, Job>();
   const running = new Map<string, Promise<unknown>>();
   let wakeUp = new AbortController();
