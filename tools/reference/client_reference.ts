@@ -63,7 +63,8 @@ export function renderClient(): ClientReference {
   const blocks = [
     "## Client methods",
     "A client from [`createClient()`](#createclient) and a node from `createNode()` have the same " +
-      "methods. A method that fails rejects with a [`DndError`](#dnderror).",
+      "methods. A method that fails rejects with a [`DndError`](#dnderror). `await using` " +
+      "closes a client or a node, and releases a lock, at the end of its block.",
     index.join("\n"),
     renderMethod(api, tables, createClient),
     `### ${COMMON_OPTIONS_HEADING}`,
