@@ -118,8 +118,9 @@ describe("The feedback of the dashboard's editor", function () {
     await button("Overwrite any version").waitFor();
 
     // The editor does not learn of this TTL, so its question cannot name it.
-    await tab.page.route(/explain/, () => undefined);
-    await tab.page.waitForRequest(/explain/);
+    const held = Promise.withResolvers<unknown>();
+    await tab.page.route(/explain/, held.resolve);
+    await held.promise;
     await node.touch(key, { ttlMs: 60_000 });
     await button("Overwrite any version").click();
 
