@@ -87,16 +87,16 @@ export const PATIENCE_SCENARIOS: readonly Scenario[] = [
     "large-coordinator-is-silent",
     "finishes a large transaction whose coordinator answers no probe",
     async (stage, { x, y, coordinator, rival }) => {
-      const release = stage.cluster.network.hold(({ name }) => name === "ProbeTransaction");
-      let isCommitted: boolean | undefined;
-      void putLarge(coordinator, [x, y]).then((result) => (isCommitted = result));
-
+      const { network } = stage.cluster;
+      const release = network.hold(({ name }) => name === "ProbeTransaction");
       // Delay each decision for longer than the replicas wait for a first attempt.
-      while (isCommitted === undefined) {
-        const resume = stage.hold("decide", { from: [coordinator] });
-        await sleep(RECOVERY_MS - SETTLE_MS);
-        resume();
-      }
+      network.serviceDelayMs = (rpc) =>
+        rpc.from === coordinator.id && stepsOf(rpc).includes("decide")
+          ? RECOVERY_MS - SETTLE_MS
+          : 0;
+
+      const isCommitted = await putLarge(coordinator, [x, y]);
+      network.serviceDelayMs = () => 0;
       release();
       invariant(isCommitted, "Others have aborted every attempt");
       await stage.expect(rival, transaction(write(x), write(y)), undefined, undefined);
