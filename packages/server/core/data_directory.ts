@@ -48,8 +48,12 @@ export class DataDirectory {
   readonly #lock: DirectoryLock;
   /** The outermost directory that `open()` created. Undefined if the data directory is not new. */
   readonly #createdRoot: string | undefined;
-  readonly #writeNodeStateFile: (text: string) => Promise<void>;
-  readonly #writePlacementFile: (bytes: Uint8Array) => Promise<void>;
+  /** Replaces placement.pb. The calls during a write share the next one, of the newest content. */
+  readonly writePlacement = batched<Uint8Array, void>(async (queued) => {
+    await this.#replace(PLACEMENT_FILE, queued.at(-1) as Uint8Array);
+    // `batched` expects one result per call.
+    return queued.map(() => undefined);
+  });
 
   private constructor(
     path: string,
@@ -58,8 +62,6 @@ export class DataDirectory {
     this.path = path;
     this.#lock = lock;
     this.#createdRoot = createdRoot;
-    this.#writeNodeStateFile = createStateWriter(join(path, NODE_STATE_FILE));
-    this.#writePlacementFile = createStateWriter(join(path, PLACEMENT_FILE));
   }
 
   /**
@@ -133,17 +135,14 @@ export class DataDirectory {
     return state;
   }
 
+  /** Replaces node.json. The caller must not start a write before the previous one has ended. */
   writeNodeState(state: NodeState): Promise<void> {
-    return this.#writeNodeStateFile(serializeNodeState(state));
+    return this.#replace(NODE_STATE_FILE, serializeNodeState(state));
   }
 
   /** Reads the replicator's saved placement. Returns undefined if there is none. */
   readPlacement(): Promise<Uint8Array | undefined> {
     return readStateFile(join(this.path, PLACEMENT_FILE));
-  }
-
-  writePlacement(bytes: Uint8Array): Promise<void> {
-    return this.#writePlacementFile(bytes);
   }
 
   async removePlacement(): Promise<void> {
@@ -188,25 +187,14 @@ export class DataDirectory {
   unlock(): void {
     this.#lock.release();
   }
+
+  #replace(name: string, content: string | Uint8Array): Promise<void> {
+    return replaceFile(join(this.path, name), content, { mode: PRIVATE_FILE_MODE });
+  }
 }
 
 function listContents(directory: string): string[] {
   return readdirSync(directory).filter((name) => name !== LOCK_FILE && name !== LOST_AND_FOUND);
-}
-
-/**
- * Returns a function that replaces a file, and may be called concurrently. The calls that arrive
- * during a write share the next one, of the newest content.
- */
-function createStateWriter(file: string): (content: string | Uint8Array) => Promise<void> {
-  return batched<string | Uint8Array, void>(async (queued) => {
-    const newest = queued.at(-1);
-    if (newest !== undefined) {
-      await replaceFile(file, newest, { mode: PRIVATE_FILE_MODE });
-    }
-    // `batched` expects one result per call.
-    return queued.map(() => undefined);
-  });
 }
 
 function readStateFile(file: string): Promise<Buffer | undefined> {
