@@ -1,6 +1,7 @@
 // Checks a node's peer port, and its clock, with a SWIM ping.
 import type { HostPort } from "@dnd/gossip";
 import { DatagramError } from "@dnd/protocol";
+import { MAX_CLOCK_SKEW_MS } from "../../core/membership/member_log.ts";
 import { ping } from "../../core/membership/ping.ts";
 import {
   CHECK_TIMEOUT_MS,
@@ -10,9 +11,6 @@ import {
   passed,
   UNSUPPORTED_VERSION,
 } from "./check.ts";
-
-/** With a larger skew, last-write-wins can prefer the earlier of two writes. */
-const MAX_CLOCK_SKEW_MS = 1_000;
 
 /** Returns the result of the UDP check and, if that passes, of the clock check. */
 export async function checkGossip(target: HostPort, options: CheckOptions): Promise<CheckResult[]> {

@@ -6,7 +6,8 @@ import type { Logger } from "../../options.ts";
 import type { EventLog } from "../event_log.ts";
 import type { KeyCheck } from "./key_check.ts";
 
-const CLOCK_SKEW_WARNING_MS = 1_000;
+/** With a larger skew, last-write-wins can prefer the earlier of two writes. */
+export const MAX_CLOCK_SKEW_MS = 1_000;
 
 /** What was last reported about a peer. */
 interface Status {
@@ -55,7 +56,7 @@ export class MemberLog {
   #memberChanged(member: GossipMember | DepartedMember): void {
     const { id, name, address, state, stalled, self } = member;
     const clockOffsetMs = this.#options.replicator.status.clockOffsetOf(id) ?? 0;
-    const hasClockSkew = Math.abs(clockOffsetMs) > CLOCK_SKEW_WARNING_MS;
+    const hasClockSkew = Math.abs(clockOffsetMs) > MAX_CLOCK_SKEW_MS;
     const hasOtherKey = this.#options.keyCheck.differs(id);
     const summary = JSON.stringify({ state, stalled, hasClockSkew, hasOtherKey });
     const last = this.#statusById.get(id);
