@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { invalidArgument } from "@dnd/api";
+import { DEFAULT_TIMEOUT_MS, invalidArgument } from "@dnd/api";
 import { RequestCoordinator, type WriteAck } from "@dnd/replication";
 import { expect } from "chai";
 import { eventually, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "../_test_utils.ts";
@@ -50,6 +50,26 @@ describe("Commands that ignore the bytes of a value", () => {
       expect(await client.call(name, "key")).to.equal(reply);
     }
     expect(executeAll.callCount()).to.equal(0);
+  });
+});
+
+describe("A command on many keys", () => {
+  const startNode = useRedisNodes();
+  afterEach(() => mock.reset());
+
+  it("gets more time than one on a single key", async () => {
+    const client = (await startNode()).connect();
+    const { readKeys } = RequestCoordinator.prototype;
+    let remainingMs = 0;
+    const spy: typeof readKeys = function (this: RequestCoordinator, keys, options) {
+      remainingMs = options?.request?.remainingMs ?? 0;
+      return readKeys.call(this, keys, options);
+    };
+    mock.method(RequestCoordinator.prototype, "readKeys", spy);
+
+    await client.call("EXISTS", ...Array.from({ length: 2_000 }, (_, index) => `key${index}`));
+
+    expect(remainingMs).to.be.above(DEFAULT_TIMEOUT_MS);
   });
 });
 
