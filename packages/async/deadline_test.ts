@@ -88,6 +88,17 @@ describe("SharedDeadlines", () => {
     await assert.rejects(stuck, { code: "timeout" });
   });
 
+  it("shares no deadline between short timeouts, which it would delay noticeably", async () => {
+    const deadlines = new SharedDeadlines({ timeoutMs: 10_000, graceMs: 0 });
+    async function countSignals(timeoutMs: number): Promise<number> {
+      const run = () => deadlines.run((signal) => Promise.resolve(signal), { timeoutMs });
+      return new Set(await Promise.all(Array.from({ length: 20 }, run))).size;
+    }
+
+    expect(await countSignals(100)).to.equal(20);
+    expect(await countSignals(10_000)).to.be.below(20);
+  });
+
   it("gives a later operation a deadline of its own", async () => {
     const deadlines = new SharedDeadlines({ timeoutMs: 1, graceMs: 1 });
     await deadlines.run((signal) => once(signal, "abort"));

@@ -131,6 +131,26 @@ describe("PointReader in a large database", () => {
     expect(getMany.callCount()).to.equal(0);
   });
 
+  it("does not search for a gap after every slow seek", async () => {
+    await level.put("a", Buffer.from("a"));
+    // Every seek appears to be slow, and every search finds no gap.
+    let now = 0;
+    mock.method(performance, "now", () => now);
+    const iterator = level.iterator.bind(level);
+    let searchCount = 0;
+    mock.method(level, "iterator", (range: { gte?: string; gt?: string }) => {
+      now += range.gte === "a" ? 6 : 0;
+      searchCount += Number(range.gt === "a");
+      return iterator(range);
+    });
+
+    for (let count = 0; count < 100; count++) {
+      await reader.read(["a"]);
+    }
+
+    expect(searchCount).to.be.within(1, 7);
+  });
+
   it("does not retain large rows in memory @slow", async () => {
     await level.put("large", randomBytes(1e6));
     await level.close();

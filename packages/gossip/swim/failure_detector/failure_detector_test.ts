@@ -1,4 +1,5 @@
 import { expect } from "chai";
+import { createSimulation } from "../../simulation/mod.ts";
 import { haveConverged, namesInState, recordChanges, startCluster } from "../_test_utils.ts";
 
 describe("FailureDetector", () => {
@@ -75,6 +76,22 @@ describe("FailureDetector", () => {
       ({ observer, member }) => observer !== "n0" && member !== "n0",
     );
     expect(amongHealthyNodes.length).to.be.below(250);
+  });
+
+  it("detects a crash with the local profile although its timers are often 150 ms late", () => {
+    const simulation = createSimulation();
+    const observer = simulation.add({ profile: "local" });
+    const victim = simulation.add({ profile: "local", seeds: [observer.address] });
+    simulation.runUntil(() => haveConverged(simulation.nodes), 10_000);
+    victim.kill();
+
+    for (let count = 0; count < 100; count++) {
+      observer.pause();
+      simulation.run(150);
+      observer.resume();
+    }
+
+    expect(namesInState(observer, "dead")).to.have.length(1);
   });
 
   it("does not count its own process pause towards a suspicion timeout", () => {

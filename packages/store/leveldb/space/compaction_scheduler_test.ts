@@ -1,3 +1,4 @@
+import { rejects } from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, mkdirSync } from "node:fs";
@@ -288,6 +289,13 @@ describe("CompactionScheduler", () => {
 
     await commit(50, DELETE);
     expect(compactionCount).to.equal(1);
+  });
+
+  it("does not try again right after a failure", async () => {
+    database.compact = () => Promise.reject(new Error("No space left on device"));
+
+    await rejects(commit(300, DELETE), /No space/);
+    await scheduler.runIfDue(context);
   });
 
   it("leaves overwritten and replaced keys to LevelDB", async () => {

@@ -276,6 +276,33 @@ describe("A map with a cache", () => {
     await untilComplete(map);
   });
 
+  it("doubles its wait after each failed scan, up to five minutes", async () => {
+    const level = new InstrumentedLevel();
+    await fill(level, ["k"]);
+    await using map = await open(level);
+    await map.collectGarbage();
+    let failureCount = 0;
+    map.on("backgroundError", ({ task }) => (failureCount += Number(task === "cache-load")));
+    const iterator = level.iterator.bind(level);
+    level.iterator = (range) => {
+      const isIndex = (range as { gte: string }).gte.startsWith("i/");
+      return isIndex ? expect.fail("Too many open files") : iterator(range);
+    };
+
+    const waitsInSeconds: number[] = [];
+    while (failureCount < 12) {
+      const previousCount = failureCount;
+      let seconds = 0;
+      for (; failureCount === previousCount; seconds++) {
+        tick();
+        await setImmediate();
+      }
+      waitsInSeconds.push(seconds);
+    }
+
+    expect(waitsInSeconds.at(-1)).to.be.within(200, 600);
+  });
+
   for (const [title, row] of [
     ["index", indexRow("k")],
     ["value", valueRow("k")],
