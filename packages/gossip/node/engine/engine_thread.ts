@@ -14,15 +14,10 @@ const WORKER_PATH = import.meta.url.endsWith(".ts") ? "./worker.ts" : "./worker.
 /** With Yarn's Plug'n'Play, no package can be found without these preloaded files. */
 const YARN_LOADER = /\.pnp\.(?:cjs|loader\.mjs)$/;
 
-interface PendingCall {
-  resolve(value: unknown): void;
-  reject(error: Error): void;
-}
-
 /** The main thread's proxy for the `Engine` on the worker thread. */
 export class EngineThread {
   readonly #onEvent: (event: EngineEvent) => void;
-  readonly #pendingCalls = new Map<number, PendingCall>();
+  readonly #pendingCalls = new Map<number, PromiseWithResolvers<unknown>>();
   #worker: Worker | undefined;
   #heartbeat: Heartbeat | undefined;
   #crashError: Error | undefined;
@@ -65,14 +60,10 @@ export class EngineThread {
     const requestId = ++this.#lastRequestId;
     this.#worker.postMessage({ requestId, method, args } satisfies WorkerRequest);
 
-    try {
-      const value = await new Promise((resolve, reject) => {
-        this.#pendingCalls.set(requestId, { resolve, reject });
-      });
-      return value as Awaited<ReturnType<EngineCalls[Method]>>;
-    } finally {
-      this.#pendingCalls.delete(requestId);
-    }
+    const call = Promise.withResolvers<unknown>();
+    this.#pendingCalls.set(requestId, call);
+    const value = await call.promise.finally(() => this.#pendingCalls.delete(requestId));
+    return value as Awaited<ReturnType<EngineCalls[Method]>>;
   }
 
   /** Ends the worker thread, if there is one. */
