@@ -8,7 +8,7 @@ const MIN_REPORTED_AGE_MS = 2_000;
 const RATE_WINDOW_MS = 60_000;
 
 /** The progress of one piece of long work, in a unit that depends on its kind. */
-export interface Task {
+export interface Task extends Disposable {
   readonly kind: string;
   /** Never decreases. */
   readonly done: number;
@@ -21,7 +21,7 @@ export interface Task {
   /** Why the work has last failed. The next advance clears it. */
   error: Error | undefined;
   advance(count: number): void;
-  /** Removes the task from its list. */
+  /** Removes the task from its list. Disposing of the task does the same. */
   end(): void;
 }
 
@@ -76,6 +76,7 @@ export class TaskList {
           this.#groups.delete(kind);
         }
       },
+      [Symbol.dispose]: (): void => task.end(),
     };
     group.tasks.add(task);
     return task;

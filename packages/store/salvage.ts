@@ -37,31 +37,27 @@ export async function salvageSnapshot(
   directory: string,
   onEntries: (entries: Entry[]) => Promise<void>,
 ): Promise<SalvageLosses> {
-  const snapshot = await openDamagedSnapshot(directory);
-  try {
-    const rowCheck = new RowCheck(snapshot, snapshot.digestCache, new Pacer());
-    const { indexBuckets, valueBuckets } = (await rowCheck.finish()) ?? NO_DAMAGE;
-    const missingVersions = await readVersions(snapshot, valueBuckets);
+  await using snapshot = await openDamagedSnapshot(directory);
+  const rowCheck = new RowCheck(snapshot, snapshot.digestCache, new Pacer());
+  const { indexBuckets, valueBuckets } = (await rowCheck.finish()) ?? NO_DAMAGE;
+  const missingVersions = await readVersions(snapshot, valueBuckets);
 
-    const isCurrent = ({ key, version }: Entry) =>
-      !valueBuckets.has(bucketOf(key)) ||
-      (missingVersions.get(key) === version && !indexBuckets.has(bucketOf(key)));
+  const isCurrent = ({ key, version }: Entry) =>
+    !valueBuckets.has(bucketOf(key)) ||
+    (missingVersions.get(key) === version && !indexBuckets.has(bucketOf(key)));
 
-    for await (const rows of snapshot.scanSnapshot(valueRange({}), WHOLE_SCAN)) {
-      const entries = rows
-        .map(decodeRow)
-        .flatMap(({ kind, record }) => (kind === "value" && isCurrent(record) ? [record] : []));
-      entries.forEach(({ key }) => missingVersions.delete(key));
-      await onEntries(entries);
-    }
-
-    const partitions = [...valueBuckets]
-      .filter((bucket) => indexBuckets.has(bucket))
-      .map((bucket) => Math.floor(bucket / BUCKETS_PER_PARTITION));
-    return { lostKeys: [...missingVersions.keys()], damagedPartitions: [...new Set(partitions)] };
-  } finally {
-    await snapshot.close();
+  for await (const rows of snapshot.scanSnapshot(valueRange({}), WHOLE_SCAN)) {
+    const entries = rows
+      .map(decodeRow)
+      .flatMap(({ kind, record }) => (kind === "value" && isCurrent(record) ? [record] : []));
+    entries.forEach(({ key }) => missingVersions.delete(key));
+    await onEntries(entries);
   }
+
+  const partitions = [...valueBuckets]
+    .filter((bucket) => indexBuckets.has(bucket))
+    .map((bucket) => Math.floor(bucket / BUCKETS_PER_PARTITION));
+  return { lostKeys: [...missingVersions.keys()], damagedPartitions: [...new Set(partitions)] };
 }
 
 /** Returns the version of each client's value that the index lists in some buckets. */

@@ -203,32 +203,28 @@ export class GarbageCollector {
     const { database, clock, pacer, tasks, digestTracker } = this.#options;
     const decide = (current: EntryHeader | undefined) =>
       this.#decide(current, clock.confirmed(), clock.confirmed());
-    const task = tasks.start("expiry", 0);
+    using task = tasks.start("expiry", 0);
 
-    try {
-      // Wait for any rebuild of the digests, because competing with it would delay the node's
-      // readiness. The tracker reports a failed rebuild, so the error can be ignored here.
-      await digestTracker.ready.catch(() => undefined);
-      const dueAt = clock.now();
-      for (const range of ranges) {
-        task.total += await this.#countRows(range, isMarkedAsTombstone, dueAt);
-      }
+    // Wait for any rebuild of the digests, because competing with it would delay the node's
+    // readiness. The tracker reports a failed rebuild, so the error can be ignored here.
+    await digestTracker.ready.catch(() => undefined);
+    const dueAt = clock.now();
+    for (const range of ranges) {
+      task.total += await this.#countRows(range, isMarkedAsTombstone, dueAt);
+    }
 
-      const throttle = new Throttle(pacer, {
-        total: task.total,
-        withinMs: PURGE_TIME_MS,
-        isUrgent: () => database.isFull(),
-      });
-      for (const range of ranges) {
-        for await (const page of database.scan(range)) {
-          const rows = page.filter(isMarkedAsTombstone);
-          for await (const { slice, overdueMs } of throttle.slicesOf(rows)) {
-            await this.#commit(slice, decide, overdueMs, task);
-          }
+    const throttle = new Throttle(pacer, {
+      total: task.total,
+      withinMs: PURGE_TIME_MS,
+      isUrgent: () => database.isFull(),
+    });
+    for (const range of ranges) {
+      for await (const page of database.scan(range)) {
+        const rows = page.filter(isMarkedAsTombstone);
+        for await (const { slice, overdueMs } of throttle.slicesOf(rows)) {
+          await this.#commit(slice, decide, overdueMs, task);
         }
       }
-    } finally {
-      task.end();
     }
   }
 

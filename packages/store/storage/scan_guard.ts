@@ -31,8 +31,8 @@ export class ScanGuard {
     this.#timer.refresh();
   }
 
-  /** Stops the warning timer and the watch for a dropped scan. Call it when the scan has ended. */
-  release(): void {
+  /** Stops the warning timer and the watch for a dropped scan. */
+  [Symbol.dispose](): void {
     clearTimeout(this.#timer);
     droppedGuards.unregister(this);
   }

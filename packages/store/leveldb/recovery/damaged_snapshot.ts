@@ -7,10 +7,9 @@ import { listByNumber, renewLogChecksums } from "../format/manifest.ts";
 import { scanSnapshot } from "../scan.ts";
 import { salvageTables } from "./file_check.ts";
 
-export interface DamagedSnapshot extends Pick<Database, "scanSnapshot"> {
+export interface DamagedSnapshot extends Pick<Database, "scanSnapshot">, AsyncDisposable {
   /** The digests that were saved with the snapshot, before it was damaged. */
   readonly digestCache: Uint8Array;
-  close(): Promise<void>;
 }
 
 /** Opens a snapshot whatever its damage. Trust a row only after checking it against the digests. */
@@ -34,6 +33,6 @@ export async function openDamagedSnapshot(directory: string): Promise<DamagedSna
   return {
     digestCache,
     scanSnapshot: (range, options) => scanSnapshot(level, range, options),
-    close: () => level.close(),
+    [Symbol.asyncDispose]: () => level.close(),
   };
 }

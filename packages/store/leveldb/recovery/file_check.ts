@@ -76,21 +76,17 @@ export async function findFileDamage(
 export async function* verifyTables(directory: string, tasks: TaskList): AsyncGenerator<boolean> {
   const names = [...((await readManifest(directory))?.tables.keys() ?? [])];
   const ring = new BufferRing(1);
-  const task = tasks.start("table-check", names.length);
-  try {
-    for (const name of names) {
-      const table = await readIfExists(join(directory, name), ring);
-      if (table === undefined) {
-        // A compaction removes a table from the manifest before it deletes the file. A missing
-        // table is therefore damage only if the manifest still lists it.
-        yield (await readManifest(directory))?.tables.has(name) !== true;
-      } else {
-        yield* verifyTable(table);
-      }
-      task.advance(1);
+  using task = tasks.start("table-check", names.length);
+  for (const name of names) {
+    const table = await readIfExists(join(directory, name), ring);
+    if (table === undefined) {
+      // A compaction removes a table from the manifest before it deletes the file. A missing
+      // table is therefore damage only if the manifest still lists it.
+      yield (await readManifest(directory))?.tables.has(name) !== true;
+    } else {
+      yield* verifyTable(table);
     }
-  } finally {
-    task.end();
+    task.advance(1);
   }
 }
 
