@@ -33,4 +33,21 @@ describe("Throttle", () => {
       expect(endedAt).to.be.closeTo(5_000, 100);
     });
   }
+
+  it("yields larger slices once the work is five seconds behind", async () => {
+    const pacer = new Pacer();
+    const throttle = new Throttle(pacer, { total: 1_000, withinMs: 60_000 });
+    const slices = throttle.slicesOf(Array.from({ length: 1_000 }));
+
+    for (const [delayMs, length] of [
+      [4_000, 16],
+      [2_000, 150],
+    ] as const) {
+      clock.tick(delayMs);
+      pacer.recordRequest();
+      expect((await slices.next()).value)
+        .to.have.property("slice")
+        .with.length(length);
+    }
+  });
 });

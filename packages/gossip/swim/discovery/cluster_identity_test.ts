@@ -247,7 +247,10 @@ describe("Two clusters with the same name", () => {
       const [seed] = theirs;
 
       const restarted = restartWithSeeds(node, { simulation, seeds: [seed.address] });
-      simulation.run(15_000);
+      simulation.run(1_400);
+      // A refusal this brief may still be followed by an accepted offer.
+      expect(restarted.foreignNodes).to.deep.equal([]);
+      simulation.run(13_600);
 
       expect(haveConverged([restarted, ...others]) && haveConverged(theirs)).to.equal(true);
       expect(restarted.foreignNodes).to.deep.equal([

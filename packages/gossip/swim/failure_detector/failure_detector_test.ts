@@ -78,7 +78,7 @@ describe("FailureDetector", () => {
     expect(amongHealthyNodes.length).to.be.below(250);
   });
 
-  it("detects a crash with the local profile although its timers are often 150 ms late", () => {
+  it("detects a crash with the local profile although its timers are up to 190 ms late", () => {
     const simulation = createSimulation();
     const observer = simulation.add({ profile: "local" });
     const victim = simulation.add({ profile: "local", seeds: [observer.address] });
@@ -87,7 +87,7 @@ describe("FailureDetector", () => {
 
     for (let count = 0; count < 100; count++) {
       observer.pause();
-      simulation.run(150);
+      simulation.run(190);
       observer.resume();
     }
 
