@@ -75,7 +75,6 @@ export function createComponents(
   const publish = changeFeed.publish.bind(changeFeed);
   const forward = (entry: Entry) => rpc.replicateAsync(entry);
   const replica = { intents: new IntentTable(map), map, pacer, tasks, placement, publish, forward };
-  const reports = new ReportTable(placement.self.id);
   const pauses = new PauseDetector(options);
   const replicasFor = (signal: AbortSignal): Strict =>
     new Strict(context, { level: "quorum", signal, awaitsOwnVote: true }).ignoringIntents();
@@ -99,15 +98,15 @@ export function createComponents(
     inbound: new InboundValues(map),
     pauses,
     rpc,
-    reports,
+    reports: new ReportTable(placement.self.id),
     hints,
     events,
     quarantine,
     maxReceipts,
   };
 
-  const hintDelivery = new HintDelivery(context, reports);
-  const heartbeats = new Heartbeats(context, reports, hintDelivery);
+  const hintDelivery = new HintDelivery(context);
+  const heartbeats = new Heartbeats(context, hintDelivery);
   const snapshots = new SnapshotSource(context);
   return { ...context, shrinker, changeFeed, snapshots, hintDelivery, heartbeats };
 }

@@ -16,7 +16,6 @@ import type { Heartbeats } from "./heartbeat/heartbeats.ts";
 import type { HintDelivery } from "./hints/hint_delivery.ts";
 import { type HorizonOptions, PurgeHorizon } from "./horizon/purge_horizon.ts";
 import { displayName } from "./peer.ts";
-import type { ReportTable } from "./peers/report_table.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import { needsTransfer } from "./rebalance/attempt.ts";
@@ -47,7 +46,6 @@ export interface MaintenanceOptions extends RebalancerOptions, HorizonOptions {
 interface MaintenanceContext extends NodeContext {
   hintDelivery: HintDelivery;
   heartbeats: Heartbeats;
-  reports: ReportTable;
 }
 
 export class MaintenanceLoop {
@@ -69,7 +67,7 @@ export class MaintenanceLoop {
   #wakeUp = new AbortController();
 
   constructor(context: MaintenanceContext, options: MaintenanceOptions) {
-    const { hintDelivery, heartbeats, reports } = context;
+    const { hintDelivery, heartbeats } = context;
     const { replicationFactor, replacement } = options;
     // Disable the listener warning, because RPCs to all peers may listen to this signal at once.
     setMaxListeners(0, this.#shutdown.signal);
@@ -77,7 +75,7 @@ export class MaintenanceLoop {
     this.#context = context;
     this.#discovery = new Discovery(context, replicationFactor);
     this.#antiEntropy = new AntiEntropyScheduler(context, hintDelivery, heartbeats);
-    this.#rebalancer = new Rebalancer(context, reports, {
+    this.#rebalancer = new Rebalancer(context, {
       ...options,
       betweenCycles: (run) => this.#cycleMutex.run(run),
     });

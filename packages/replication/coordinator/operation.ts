@@ -17,6 +17,7 @@ import {
 } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import { checkContent, checkKey, checkTtl } from "@dnd/store/replica";
+import type { Acks } from "./replicas.ts";
 import { checkTag } from "./tags.ts";
 
 /** `ifMatch` and `ifNoneMatch` may list several versions, separated by commas. */
@@ -90,7 +91,7 @@ export interface RunResult<T> {
 }
 
 /** An acknowledged write. */
-export interface WriteAck {
+export interface WriteAck extends Omit<Acks, "isDegraded"> {
   /**
    * The stored entry or tombstone, with its new version. `touch` may omit the value, and so may the
    * repeat of an update, if the key has changed since.
@@ -98,12 +99,6 @@ export interface WriteAck {
   entry: Entry;
   /** Whether the key had a value before. */
   existed: boolean;
-  /** How many replicas had stored the write when it was acknowledged. Fallbacks do not count. */
-  acked: number;
-  /** How many the consistency level required. */
-  required: number;
-  /** How many replicas the key has. */
-  replicas: number;
 }
 
 /** A get returns the live entry, if any, and a modify the result of its function. */

@@ -1,17 +1,15 @@
 // Predicts whether an operation has to wait for a slow or failed disk, or a failed peer. The answer
 // chooses the operation's queue, which may be full and refuse it (bulkhead.ts). A wrong answer thus
 // costs at most a retry, so it may rely on reports that are outdated.
-import type { ConsistencyLevel, OperationKind } from "@dnd/api";
+import type { ConsistencyLevel } from "@dnd/api";
 import { partitionOf } from "@dnd/protocol";
 import type { Stage } from "./bulkhead.ts";
+import type { OperationClass } from "./concurrency_limits.ts";
 import { type NodeContext, replicaOf } from "../context.ts";
 import { isOutOfReach } from "../coordinator/policy/availability.ts";
 import { majorityOf, needsQuorum } from "../coordinator/policy/levels.ts";
 
-interface Demand {
-  kind: OperationKind;
-  level: ConsistencyLevel;
-}
+type Demand = Pick<OperationClass, "kind" | "level">;
 
 /** Whether an operation needs more of some key's replicas than are working. */
 export function isAnyBlocked(

@@ -13,7 +13,6 @@ import type { HintDelivery } from "../hints/hint_delivery.ts";
 import type { Peer } from "../peer.ts";
 import type { MemberReplicas } from "../peers/peer_status.ts";
 import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
-import type { ReportTable } from "../peers/report_table.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import { combineDigests } from "../replica/digests.ts";
 import { LinkMonitor } from "./link_monitor.ts";
@@ -65,7 +64,6 @@ interface Contact {
 export class Heartbeats extends EventEmitter<HeartbeatEvents> {
   readonly links: LinkMonitor;
   readonly #context: NodeContext;
-  readonly #reports: ReportTable;
   readonly #hintDelivery: HintDelivery;
   /** The heartbeat state of each live peer, by id. */
   readonly #contacts = new Map<string, Contact>();
@@ -78,18 +76,17 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
   #isCheckingDisk = false;
   #isRunning = false;
 
-  constructor(context: NodeContext, reports: ReportTable, hintDelivery: HintDelivery) {
+  constructor(context: NodeContext, hintDelivery: HintDelivery) {
     super();
     this.links = new LinkMonitor(context);
     this.#context = context;
-    this.#reports = reports;
     this.#hintDelivery = hintDelivery;
   }
 
   /** What this node and the peers that it reaches have reported, by member id. It costs no RPC. */
   reachableMembers(options: ReachOptions = {}): Map<string, MemberReplicas> {
     const { maxSilenceMs = Infinity, includesNewPeers = false } = options;
-    const { placement, rpc } = this.#context;
+    const { placement, rpc, reports } = this.#context;
     this.#updateOwnReport();
 
     const reachable = new Map<string, MemberReplicas>();
@@ -97,7 +94,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
       (peer) => !this.#isUnreachable(peer) && rpc.to(peer).link.silenceMs <= maxSilenceMs,
     );
     for (const { id } of [placement.self, ...reachablePeers]) {
-      const report = this.#reports.get(id);
+      const report = reports.get(id);
       if (report !== undefined) {
         reachable.set(id, { ...report, inSync: PartitionSet.fromBytes(report.inSyncPartitions) });
       } else if (includesNewPeers && this.#contacts.get(id)?.isNew === true) {
@@ -134,9 +131,9 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
 
   /** Sends a heartbeat at once to each peer that has come up, and forgets those that are down. */
   membersChanged(): void {
-    const { placement } = this.#context;
+    const { placement, reports } = this.#context;
     const liveIds = new Set(placement.livePeers.map(({ id }) => id));
-    this.#reports.setLivePeers(liveIds);
+    reports.setLivePeers(liveIds);
     this.links.membersChanged();
     placement.retainLivePeers(this.#contacts);
     placement.retainPeers(this.#placesPins);
@@ -151,14 +148,14 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
 
   /** Serves a peer's heartbeat from memory, so that a stalled disk cannot delay the response. */
   respond(request: Messages["HeartbeatRequest"]): Omit<RpcResponse<"Heartbeat">, "status"> {
-    const { map } = this.#context;
+    const { map, reports } = this.#context;
     const shared = PartitionSet.fromBytes(request.partitions);
     this.#updateOwnReport();
 
     return {
       timeMs: Math.max(0, Math.floor(map.clock.wallClock())),
       digest: map.digests ? combineDigests(map.digests.partitions, shared) : new Uint8Array(),
-      reports: request.reportsDigest === this.#reports.digest ? [] : this.#reports.all(),
+      reports: request.reportsDigest === reports.digest ? [] : reports.all(),
       placesPins: true,
     };
   }
@@ -183,7 +180,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
   }
 
   async #send(contact: Contact): Promise<void> {
-    const { map, placement, rpc } = this.#context;
+    const { map, placement, rpc, reports } = this.#context;
     const peer = placement.findPeer(contact.peerId);
     if (!this.#isRunning || peer === undefined) {
       return;
@@ -194,7 +191,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
     const shared = routingTable
       .partitionsOf(self.id)
       .intersection(routingTable.partitionsOf(peer.id));
-    const request = { reportsDigest: this.#reports.digest, partitions: shared.toBytes() };
+    const request = { reportsDigest: reports.digest, partitions: shared.toBytes() };
     const sentAt = performance.now();
     contact.sentAt = sentAt;
     contact.isInFlight = true;
@@ -217,7 +214,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
     }
 
     this.#placesPins.set(peer.id, response.placesPins === true);
-    this.#reports.merge(response.reports, sentAt);
+    reports.merge(response.reports, sentAt);
     const digest = map.digests && combineDigests(map.digests.partitions, shared);
     const isSameDigest = digest !== undefined && Buffer.compare(digest, response.digest) === 0;
     this.emit("response", {
@@ -241,8 +238,8 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
   }
 
   #updateOwnReport(): void {
-    const { map, placement } = this.#context;
-    this.#reports.setOwn({
+    const { map, placement, reports } = this.#context;
+    reports.setOwn({
       inSyncPartitions: placement.states.inSync.toBytes(),
       isWritable: !this.#isDiskFull && !map.writer.isStalled,
       isDiskSlow: map.writer.isSlow,

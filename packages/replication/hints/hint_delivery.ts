@@ -44,6 +44,7 @@ const EMPTY_READ = decode("ReadRequest", new Uint8Array());
 interface DeliveryContext extends ReplicaContext {
   readonly hints: HintStore;
   readonly rpc: PeerTable;
+  readonly reports: ReportTable;
   readonly events: ReplicationEmitter;
 }
 
@@ -64,7 +65,6 @@ type Source = Peer | "local";
 
 export class HintDelivery {
   readonly #context: DeliveryContext;
-  readonly #reports: ReportTable;
   readonly #shutdown = new AbortController();
   /** The running deliveries, by peer id. They never reject. */
   readonly #deliveries = new Map<string, Promise<void>>();
@@ -72,9 +72,8 @@ export class HintDelivery {
   /** Becomes `unpaced` in `flush`, because a shutdown cannot wait for the pacers. */
   #priority: Priority = "paced";
 
-  constructor(context: DeliveryContext, reports: ReportTable) {
+  constructor(context: DeliveryContext) {
     this.#context = context;
-    this.#reports = reports;
   }
 
   /** The ids of the peers for which hints are stored or being delivered. */
@@ -128,7 +127,7 @@ export class HintDelivery {
    * anti-entropy session: this node or `peer`.
    */
   async awaitClusterHints(peer: Peer, signal: AbortSignal): Promise<boolean> {
-    const { placement, rpc } = this.#context;
+    const { placement, rpc, reports } = this.#context;
     const memberIds = [placement.self.id, peer.id];
 
     // Treat a member that fails or times out as having no hints, so that it cannot block the
@@ -140,7 +139,7 @@ export class HintDelivery {
     };
 
     const members = placement.peers.filter(
-      (member) => this.#reports.mayHaveHints(member.id, memberIds) && this.#isReachable(member),
+      (member) => reports.mayHaveHints(member.id, memberIds) && this.#isReachable(member),
     );
     const answers = await Promise.all([this.awaitLocalHints(memberIds), ...members.map(askMember)]);
     return answers.includes(true);

@@ -2,7 +2,6 @@ import assert from "node:assert";
 import { expect } from "chai";
 import { StaticCluster } from "../_test_utils.ts";
 import { Heartbeats } from "../heartbeat/heartbeats.ts";
-import { ReportTable } from "../peers/report_table.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { PurgeHorizon } from "./purge_horizon.ts";
 
@@ -10,7 +9,7 @@ describe("A repair pass", () => {
   /** Starts a pass, which reconciles everything with the other two members but does not end yet. */
   async function startReconciledPass(cluster: StaticCluster) {
     const node = cluster.node(0);
-    const heartbeats = new Heartbeats(node, new ReportTable(node.id), node.hintDelivery);
+    const heartbeats = new Heartbeats(node, node.hintDelivery);
     const horizon = new PurgeHorizon(node, heartbeats, {});
     await horizon.update(0);
 

@@ -14,7 +14,6 @@ import type { TransferSessions } from "../anti_entropy/planner.ts";
 import type { CyclePlan } from "../anti_entropy/scheduler.ts";
 import type { SyncResult } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";
-import type { ReportTable } from "../peers/report_table.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import {
   assess,
@@ -63,14 +62,10 @@ export class Rebalancer {
   /** When each unfinished handoff could first have drained, by partition. */
   readonly #drainableSince = new Map<number, number>();
 
-  constructor(
-    context: NodeContext,
-    reports: ReportTable,
-    options: RebalancerOptions & { betweenCycles: BetweenCycles },
-  ) {
+  constructor(context: NodeContext, options: RebalancerOptions & { betweenCycles: BetweenCycles }) {
     this.#context = context;
     this.#options = options;
-    this.#scheduler = new TransferScheduler(context, reports);
+    this.#scheduler = new TransferScheduler(context);
     this.#copy = new BulkCopy(context, options.betweenCycles);
     this.#purger = new Purger(context);
   }

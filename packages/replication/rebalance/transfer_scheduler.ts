@@ -12,7 +12,6 @@ import { performance } from "@dnd/async";
 import type { CyclePlan } from "../anti_entropy/scheduler.ts";
 import { type SyncResult, trackRefusals } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";
-import type { ReportTable } from "../peers/report_table.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import { assess, type Attempt } from "./attempt.ts";
 import { count, decideTransfer, type PartnerState, type Transfer } from "./transfer.ts";
@@ -36,14 +35,12 @@ interface PartnerNews {
 
 export class TransferScheduler {
   readonly #context: NodeContext;
-  readonly #reports: ReportTable;
   /** The news of each live peer, by id. Empty while there is nothing to transfer. */
   #partners = new Map<string, PartnerNews>();
   #batchStartedAt: number | undefined;
 
-  constructor(context: NodeContext, reports: ReportTable) {
+  constructor(context: NodeContext) {
     this.#context = context;
-    this.#reports = reports;
   }
 
   /** Returns the ids of the members whose silence keeps these transfers from finishing. */
@@ -200,7 +197,7 @@ export class TransferScheduler {
     this.#partners = new Map();
 
     for (const { id } of peers) {
-      const report = this.#reports.get(id);
+      const report = this.#context.reports.get(id);
       this.#partners.set(id, {
         lastSession: undefined,
         hasSessionFailed: false,

@@ -1,9 +1,8 @@
 // What operators see of replication: the status of each member, and the replicas of a key.
-import type { Issue, TaskProgress } from "@dnd/api";
+import type { Issue } from "@dnd/api";
 import { type Entry, type EntryHeader, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import { checkKey, headerOf, isLive, supersedes, versionTime } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
-import type { DiskSample } from "./disk_sampler.ts";
 import { assessHealth, type ClusterHealth } from "./health.ts";
 import { isIntent, proposalKey } from "../paxos/registers.ts";
 import { displayName } from "../peer.ts";
@@ -18,25 +17,11 @@ import { PartitionSet } from "../placement/partition_set.ts";
 import { toClientEntry, toEntry } from "../replica/replica.ts";
 import { publicReason } from "../rpc/transport.ts";
 
-/** A member's status, as reported by that member. */
-export interface MemberStatus extends DiskSample {
+/** A member's status, as reported by that member. `peer.proto` describes the other fields. */
+export interface MemberStatus extends Omit<StatusResponse, "inSyncPartitions"> {
   /** The number of partitions for which it is in sync. */
   inSyncPartitions: number;
-  /** The number of partitions that it still has to bootstrap, catch up on, or hand off. */
-  pendingPartitions: number;
-  /** The number of partitions that it has given up, but whose keys it has yet to delete. */
-  purgingPartitions: number;
-  /** The number of keys with a value in its store. */
-  keyCount: number;
-  tombstoneCount: number;
   issues: Issue[];
-  tasks: TaskProgress[];
-  /** The client requests that it coordinates, averaged over the last few seconds. */
-  readsPerSecond: number;
-  writesPerSecond: number;
-  degraded?: StatusResponse["degraded"];
-  cache?: StatusResponse["cache"];
-  credentials?: StatusResponse["credentials"];
 }
 
 /** The cluster as one node sees it. */

@@ -13,7 +13,7 @@ const MAX_WAIT_MS = 200;
 type Disk = Pick<VersionedMap["disk"], "availableBytes" | "diskUsage" | "reserveBytes">;
 
 /** The figures are absent if the store has no directory, or could not be measured. */
-export interface DiskSample {
+interface DiskSample {
   /** The size of the store's files. */
   diskUsedBytes?: number;
   /** The part of that size that is set aside for a full disk. */

@@ -860,13 +860,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "heartbeats: a scan asks every member for hints": {
     file: "replication/hints/hint_delivery.ts",
-    original: "this.#reports.mayHaveHints(member.id, memberIds)",
+    original: "reports.mayHaveHints(member.id, memberIds)",
     replacement: "true",
     caughtBy: "scan-without-hints",
   },
   "heartbeats: a scan waits for no other member's hints": {
     file: "replication/hints/hint_delivery.ts",
-    original: "this.#reports.mayHaveHints(member.id, memberIds)",
+    original: "reports.mayHaveHints(member.id, memberIds)",
     replacement: "false",
     caughtBy: "hints-after-short-outage",
   },
