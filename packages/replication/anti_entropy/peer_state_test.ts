@@ -1,3 +1,4 @@
+import { DndError } from "@dnd/api";
 import { expect } from "chai";
 import {
   FRUITLESS_REPAIR_BACKOFF_MS,
@@ -81,4 +82,24 @@ describe("nextHistory", () => {
       expect(nextHistory(history, { ...RECONCILED, ...outcome }, NOW)).to.include(expected);
     });
   }
+});
+
+describe("The timing of repair sessions", () => {
+  it("doubles the timeout after each one that is missed, up to a limit", () => {
+    const state = newPeerState();
+    const timeouts = [1, 2, 3].map(() => {
+      recordFailure(state, new DndError("timeout", "Timed out"));
+      return state.timeoutMs;
+    });
+    expect(timeouts).to.deep.equal([10_000, 20_000, 20_000]);
+  });
+
+  it("spaces idle sessions by their duration, up to a limit", () => {
+    const delays = [100, 60_000].map((durationMs) => {
+      const state = newPeerState();
+      recordSuccess(state, [], { isRoutine: true, hasBacklog: false, durationMs });
+      return state.routineDueAt;
+    });
+    expect(delays).to.deep.equal([1_000, 10_000]);
+  });
 });

@@ -88,3 +88,13 @@ describe("LatencyTracker", () => {
     });
   });
 });
+
+describe("LatencyTracker on a fast network", () => {
+  it("overlooks a few milliseconds, even if they are many times the latency of the others", () => {
+    const tracker = new LatencyTracker(() => 0.2);
+    for (let sentAt = 0; sentAt < 5_000; sentAt += 100) {
+      tracker.record("Read", sentAt, sentAt + 3);
+    }
+    expect(tracker.isSlow).to.equal(false);
+  });
+});

@@ -8,6 +8,7 @@ import {
   encodeDecision,
   findOutcome,
   outcomeFor,
+  patienceFor,
   tombstoneFor,
   resolutionFor,
 } from "./transaction.ts";
@@ -63,5 +64,23 @@ describe("resolutionFor", () => {
     const { ballot } = resolutionFor({ key: "k", ballot: OWN, current }, undefined);
 
     expect([LATER, ballot, OWN].sort()).to.deep.equal([OWN, ballot, LATER]);
+  });
+});
+
+describe("patienceFor", () => {
+  const QUICK = { coordinatorId: "a", keyCount: 2, prepareMs: 0, inputBytes: 0, abortCount: 0 };
+
+  it("asks for a short wait, without probes, even if step 1 has taken no time", () => {
+    expect(patienceFor(QUICK)).to.deep.equal({ patienceMs: 100 });
+  });
+
+  it("lets the coordinator of thousands of keys be silent for longer", () => {
+    const slow = { ...QUICK, prepareMs: 1_000 };
+    expect(patienceFor(slow).silenceMs).to.equal(400);
+    expect(patienceFor({ ...slow, keyCount: 10_000 }).silenceMs).to.equal(4_000);
+  });
+
+  it("asks for at most a minute, however many attempts were aborted", () => {
+    expect(patienceFor({ ...QUICK, abortCount: 30 }).patienceMs).to.equal(60_000);
   });
 });
