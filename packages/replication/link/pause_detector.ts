@@ -12,10 +12,9 @@ const DRAIN_CHECK_INTERVAL_MS = 5;
 const MAX_CHECK_GAP_MS = 500;
 
 /**
- * A busy node is never idle, so it assumes that reading its sockets takes as long as the pause did,
- * within these bounds. A longer pause leaves more requests, and more to catch up on beside them.
+ * A busy node is never idle, so it assumes that it has read its sockets this long after a pause.
+ * That holds for a short pause too, since a process that lacks CPU time reads even a few slowly.
  */
-const MIN_DRAIN_MS = 1_000;
 const MAX_DRAIN_MS = 5_000;
 
 /** How long the peers have to reach a node that has started or resumed. */
@@ -35,7 +34,7 @@ interface Pause {
 export interface PauseOptions {
   /**
    * Returns how long the event loop has waited for I/O in total, in milliseconds. Once that rises
-   * after a pause, no request is left in the sockets. Default: that is assumed after 1 to 5 s.
+   * after a pause, no request is left in the sockets. Default: that is assumed after 5 s.
    */
   idleTimeMs?: (() => number) | undefined;
 }
@@ -109,8 +108,7 @@ export class PauseDetector {
     const previous = this.#pauses.at(-1);
     const isContinued = previous !== undefined && previous.drainedAt > startedAt;
     const pause = isContinued ? previous : { startedAt, drainedAt: 0 };
-    const drainMs = Math.min(Math.max(now - startedAt, MIN_DRAIN_MS), MAX_DRAIN_MS);
-    pause.drainedAt = Math.max(pause.drainedAt, now + drainMs);
+    pause.drainedAt = now + MAX_DRAIN_MS;
     if (!isContinued) {
       this.#pauses = [...this.#pauses.slice(1 - MAX_PAUSES), pause];
     }

@@ -77,14 +77,16 @@ describe("PauseDetector", () => {
     expect(detector.pausedSince(receivedAt)).to.equal(startedAt);
   });
 
-  it("assumes that a busy node needs as long as the pause to drain its sockets", () => {
-    const startedAt = pause(2_000);
-    clock.tick(2_000);
-    expect(judgeNewRequest()).to.equal(startedAt);
+  for (const pauseMs of [MIN_PAUSE_MS, 60_000]) {
+    it(`gives a node that is never idle 5 s to drain its sockets, after ${pauseMs} ms`, () => {
+      const startedAt = pause(pauseMs);
+      clock.tick(5_000);
+      expect(judgeNewRequest()).to.equal(startedAt);
 
-    clock.tick(300);
-    expect(judgeNewRequest()).to.equal(undefined);
-  });
+      clock.tick(300);
+      expect(judgeNewRequest()).to.equal(undefined);
+    });
+  }
 
   it("reports a long turn of the event loop as lag, and not as a pause", () => {
     const startedAt = performance.now();
@@ -131,7 +133,7 @@ describe("PauseDetector", () => {
   it("detects nothing, and keeps no timer, once it has stopped", () => {
     pause(2_000);
     detector.stop();
-    pause(5_000);
+    pause(6_000);
 
     expect(judgeNewRequest()).to.equal(undefined);
     expect(clock.countTimers()).to.equal(0);

@@ -10,13 +10,13 @@ export const OVERDUE_WRITE_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "overdue writes: the backlog in the sockets is not overdue": {
     file: "replication/link/pause_detector.ts",
-    original: "pause.drainedAt = Math.max(pause.drainedAt, now + drainMs);",
+    original: "pause.drainedAt = now + MAX_DRAIN_MS;",
     replacement: "pause.drainedAt = startedAt;",
     caughtBy: "backlog-after-pause",
   },
   "overdue writes: the sockets are never drained": {
     file: "replication/link/pause_detector.ts",
-    original: "now + drainMs",
+    original: "now + MAX_DRAIN_MS",
     replacement: "Infinity",
     caughtBy: "fresh-write-after-pause",
   },

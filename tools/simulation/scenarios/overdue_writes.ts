@@ -14,7 +14,7 @@ import type { Nodes, Scenario } from "./scenario.ts";
 const PAUSE_MS = SECOND_MS;
 
 /** Longer than a node takes to drain its sockets, and the replicas take to converge. */
-const SETTLE_MS = 5 * SECOND_MS;
+const SETTLE_MS = 6 * SECOND_MS;
 
 const CLIENT = { hasBackpressure: true, hasLeft: () => false };
 
@@ -114,7 +114,7 @@ export const OVERDUE_WRITE_SCENARIOS: readonly Scenario[] = [
           await sleep(delayMs);
           await pauseAround({ ...older, ...putOf(++value) });
           await sent;
-          await sleep(2 * SECOND_MS);
+          await sleep(SETTLE_MS);
           await assertValue(second, value);
         }
       }
@@ -188,7 +188,8 @@ export const OVERDUE_WRITE_SCENARIOS: readonly Scenario[] = [
     "judges a write by the first pause that it may have sat through",
     async ({ nodes: [, second], sendLate, pauseAround }) => {
       await pauseAround(putOf(1));
-      await sleep(300);
+      // The second pause takes the rest of the time that the node has to drain its sockets.
+      await sleep(4_500);
       await pauseAround();
       await assertRefused(sendLate(putOf(-1)), second, 1);
 
