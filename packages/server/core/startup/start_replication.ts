@@ -48,19 +48,36 @@ export interface ReplicationComponents {
   corruptionCount: () => number;
 }
 
+/** What a node reads from its data directory before it replicates. */
+interface SavedState {
+  map: VersionedMap;
+  placement: Uint8Array | undefined;
+  membership: NodeMembership;
+  dataLossReport: DataLossReport;
+}
+
 /** Opens the store, and creates the replicator and its RPC transport. No port is bound yet. */
 export async function startReplication(context: StartupContext): Promise<ReplicationComponents> {
+  const { settings, logger, directory, state } = context;
+  const placement = await directory?.readPlacement();
+  const membership = new NodeMembership(state.membership, context);
+  const dataLossReport = new DataLossReport(settings.dataDir, logger, () => membership.members);
+  const map = await openStore(context);
+  return createComponents(context, { map, placement, membership, dataLossReport });
+}
+
+/**
+ * This is synchronous, because the replicator has to be listening by the next turn of the event
+ * loop, when the store reports corruption that it found while opening.
+ */
+function createComponents(
+  context: StartupContext,
+  { map, placement, membership, dataLossReport }: SavedState,
+): ReplicationComponents {
   const { settings, logger, activity, lifecycle, directory, credentials, state } = context;
   const { keyring } = credentials;
   const { cluster, dataDir, zone, group, weight } = settings;
   const { id, lastInMajorityAt } = state;
-  const placement = await directory?.readPlacement();
-  const membership = new NodeMembership(state.membership, context);
-  const dataLossReport = new DataLossReport(dataDir, logger, () => membership.members);
-
-  // No I/O may be awaited between opening the store and creating the replicator, which has to be
-  // listening when the store reports corruption that it found while opening.
-  const map = await openStore(context);
   let corruptionCount = 0;
   map.on("corruption", () => corruptionCount++);
 
