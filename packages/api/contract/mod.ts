@@ -6,16 +6,16 @@
  */
 import assert from "node:assert/strict";
 import type { KeyValue } from "../key_value.ts";
-import { assertRejectsWith } from "./assertions.ts";
-import { describeBatches } from "./batches.ts";
-import { describeKeys, describeListing } from "./keys.ts";
-import { describeLocks } from "./locks.ts";
-import { describeTransact, describeTransactions } from "./transactions.ts";
-import { describeIncrement, describePatch, describeUpdate } from "./updates.ts";
-import { describeValidation } from "./validation.ts";
-import { describeValues } from "./values.ts";
-import { describeWatches } from "./watches.ts";
-import { describeConditionalWrites, describeTtl, describeWrites } from "./writes.ts";
+import { testBatches } from "./batches.ts";
+import { testDeletePrefix, testKeys, testListing } from "./keys.ts";
+import { testLocks } from "./locks.ts";
+import { assertRejectsWith, dnd, setSubject } from "./subject.ts";
+import { testTransact, testTransactions } from "./transactions.ts";
+import { testIncrement, testPatch, testUpdate } from "./updates.ts";
+import { testValidation } from "./validation.ts";
+import { testValues } from "./values.ts";
+import { testWatches } from "./watches.ts";
+import { testConditionalWrites, testTtl, testWrites } from "./writes.ts";
 
 /**
  * Registers the contract tests.
@@ -26,31 +26,29 @@ import { describeConditionalWrites, describeTtl, describeWrites } from "./writes
  */
 export function keyValueContract(name: string, open: () => Promise<KeyValue>): void {
   describe(`KeyValue contract: ${name}`, () => {
-    let dnd: KeyValue;
-    const subject = (): KeyValue => dnd;
-
     before(async () => {
-      dnd = await open();
+      setSubject(await open());
       await dnd.ready();
     });
 
     after(() => dnd.close());
 
-    describeValues(subject);
-    describeKeys(subject);
-    describeValidation(subject);
-    describeWrites(subject);
-    describeConditionalWrites(subject);
-    describeTtl(subject);
-    describeIncrement(subject);
-    describePatch(subject);
-    describeUpdate(subject);
-    describeLocks(subject);
-    describeListing(subject);
-    describeBatches(subject);
-    describeTransactions(subject);
-    describeTransact(subject);
-    describeWatches(subject);
+    describe("values", testValues);
+    describe("keys", testKeys);
+    describe("validation", testValidation);
+    describe("write results", testWrites);
+    describe("conditional writes", testConditionalWrites);
+    describe("TTL", testTtl);
+    describe("increment()", testIncrement);
+    describe("patch()", testPatch);
+    describe("update()", testUpdate);
+    describe("lock()", testLocks);
+    describe("listing", testListing);
+    describe("deletePrefix()", testDeletePrefix);
+    describe("batch()", testBatches);
+    describe("transaction()", testTransactions);
+    describe("transact()", testTransact);
+    describe("watch()", testWatches);
 
     // These tests close the shared instance, so they must come last.
     describe("close()", () => {

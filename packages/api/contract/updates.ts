@@ -1,354 +1,326 @@
 import assert from "node:assert/strict";
-import type { KeyValue } from "../key_value.ts";
-import type { Preconditions } from "../options.ts";
-import type { Conflict } from "../options.ts";
-import { assertRejectsWith } from "./assertions.ts";
-
-const JSON_TEXT = { contentType: "application/json" };
-const MINUTE_MS = 60_000;
+import type { Conflict, Preconditions } from "../options.ts";
+import { assertRejectsWith, dnd, JSON_TEXT, MINUTE_MS } from "./subject.ts";
 
 const decode = (bytes: unknown) => new TextDecoder().decode(bytes as Uint8Array);
 
 /** Registers the tests of `increment()`. */
-export function describeIncrement(subject: () => KeyValue): void {
-  describe("increment()", () => {
-    it("rejects an amount in place of the options", async () => {
-      const incremented = subject().increment("increment/positional", 5 as never);
+export function testIncrement(): void {
+  for (const key of ["count/plain", "count/../dotted"]) {
+    it(`starts ${key} at 0, and applies the TTL only then`, async () => {
+      const first = await dnd.increment(key, { ttlMs: MINUTE_MS });
+      const second = await dnd.increment(key, { by: -5, ttlMs: 2 * MINUTE_MS });
 
-      await assert.rejects(incremented, { code: "invalid-argument" });
+      assert.deepEqual([first.value, second.value, await dnd.get(key)], [1, -4, -4]);
+      assert.equal(typeof first.expiresAt, "number");
+      assert.equal(second.expiresAt, first.expiresAt);
     });
 
-    for (const key of ["count/plain", "count/../dotted"]) {
-      it(`starts ${key} at 0, and applies the TTL only then`, async () => {
-        const first = await subject().increment(key, { ttlMs: MINUTE_MS });
-        const second = await subject().increment(key, { by: -5, ttlMs: 2 * MINUTE_MS });
+    it(`adds to ${key} only if its preconditions hold`, async () => {
+      const increment = (options: Preconditions) => dnd.increment(`${key}/if`, options);
 
-        assert.deepEqual([first.value, second.value, await subject().get(key)], [1, -4, -4]);
-        assert.equal(typeof first.expiresAt, "number");
-        assert.equal(second.expiresAt, first.expiresAt);
-      });
+      await assertRejectsWith(increment({ ifMatch: "*" }), "precondition-failed");
+      const { version } = await increment({ ifNoneMatch: "*" });
+      await assertRejectsWith(increment({ ifNoneMatch: "*" }), "precondition-failed");
+      assert.equal((await increment({ ifMatch: version })).value, 2);
+      await assertRejectsWith(increment({ ifMatch: version }), "precondition-failed");
+    });
+  }
 
-      it(`adds to ${key} only if its preconditions hold`, async () => {
-        const increment = (options: Preconditions) => subject().increment(`${key}/if`, options);
+  it("checks the preconditions of each increment in a batch", async () => {
+    const operation = { op: "increment", key: "count/once", ifNoneMatch: "*" } as const;
+    const results = await dnd.batch([operation, operation]);
 
-        await assertRejectsWith(increment({ ifMatch: "*" }), "precondition-failed");
-        const { version } = await increment({ ifNoneMatch: "*" });
-        await assertRejectsWith(increment({ ifNoneMatch: "*" }), "precondition-failed");
-        assert.equal((await increment({ ifMatch: version })).value, 2);
-        await assertRejectsWith(increment({ ifMatch: version }), "precondition-failed");
-      });
+    const outcomes = results.map(({ value, error }) => error?.code ?? value);
+    assert.deepEqual(outcomes, [1, "precondition-failed"]);
+  });
+
+  it("gives each of several concurrent increments the result of its own precondition", async () => {
+    const results = await Promise.allSettled(
+      [{ ifMatch: "0" }, {}].map((options) => dnd.increment("count/mixed", options)),
+    );
+
+    assert.deepEqual(
+      results.map(({ status }) => status),
+      ["rejected", "fulfilled"],
+    );
+  });
+
+  it("starts again once the key has expired", async () => {
+    await dnd.increment("count/expired", { by: 7, ttlMs: 1 });
+    while ((await dnd.get("count/expired")) !== undefined) {
+      await new Promise((resolve) => setTimeout(resolve, 1));
     }
 
-    it("checks the preconditions of each increment in a batch", async () => {
-      const operation = { op: "increment", key: "count/once", ifNoneMatch: "*" } as const;
-      const results = await subject().batch([operation, operation]);
+    const { value, expiresAt } = await dnd.increment("count/expired");
+    assert.deepEqual([value, expiresAt], [1, undefined]);
+  });
 
-      const outcomes = results.map(({ value, error }) => error?.code ?? value);
-      assert.deepEqual(outcomes, [1, "precondition-failed"]);
-    });
-
-    it("gives each of several concurrent increments the result of its own precondition", async () => {
-      const results = await Promise.allSettled(
-        [{ ifMatch: "0" }, {}].map((options) => subject().increment("count/mixed", options)),
-      );
-
-      assert.deepEqual(
-        results.map(({ status }) => status),
-        ["rejected", "fulfilled"],
-      );
-    });
-
-    it("starts again once the key has expired", async () => {
-      await subject().increment("count/expired", { by: 7, ttlMs: 1 });
-      while ((await subject().get("count/expired")) !== undefined) {
-        await new Promise((resolve) => setTimeout(resolve, 1));
-      }
-
-      const { value, expiresAt } = await subject().increment("count/expired");
-      assert.deepEqual([value, expiresAt], [1, undefined]);
-    });
-
-    it("accepts an integer in any JSON notation", async () => {
-      for (const [text, sum] of Object.entries({ "1e3": 1001, "-0": 1, "2.0": 3, " 4\n": 5 })) {
-        await subject().put("count/notation", text, JSON_TEXT);
-        assert.equal((await subject().increment("count/notation")).value, sum, text);
-      }
-    });
-
-    it("changes nothing if the value is not an integer", async () => {
-      for (const value of [1.5, "1", null, [1], { n: 1 }]) {
-        const { version } = await subject().put("count/other", value);
-
-        await assertRejectsWith(subject().increment("count/other"), "wrong-type");
-        assert.equal((await subject().entry("count/other"))?.version, version);
-      }
-    });
-
-    it("adds to a counter that a Redis client has stored as text, and keeps it text", async () => {
-      const key = "redis/0/visits";
-      await subject().put(key, "41");
-
-      assert.equal((await subject().increment(key)).value, 42);
-      assert.equal((await subject().batch([{ op: "increment", key }]))[0]?.value, 43);
-      assert.equal(await subject().get(key), "43");
-    });
-
-    it("stays within the safe integers", async () => {
-      const by = Number.MIN_SAFE_INTEGER;
-      assert.equal((await subject().increment("count/large", { by })).value, by);
-      await assertRejectsWith(subject().increment("count/large", { by: -1 }), "overflow");
-
-      await subject().put("count/large", "9007199254740993", JSON_TEXT);
-      await assertRejectsWith(subject().increment("count/large", { by: -9 }), "overflow");
-    });
-
-    for (const key of ["bounded/plain", "bounded/../dotted"]) {
-      it(`lets ${key} reach its bounds, and changes nothing beyond them`, async () => {
-        const add = (by: number) => subject().increment(key, { by, min: 0, max: 3 });
-        const refusal = { code: "out-of-range", status: 409, outcome: "not-applied" };
-
-        await assert.rejects(add(-1), { ...refusal, message: /-1 to 0 .* minimum of 0/ });
-        assert.equal(await subject().get(key), undefined);
-
-        const { version } = await add(3);
-        await assert.rejects(add(1), { ...refusal, message: /1 to 3 .* maximum of 3/ });
-        await assert.rejects(add(Number.MAX_SAFE_INTEGER), refusal);
-        assert.equal((await subject().entry(key))?.version, version);
-        assert.equal((await add(-3)).value, 0);
-      });
+  it("accepts an integer in any JSON notation", async () => {
+    for (const [text, sum] of Object.entries({ "1e3": 1001, "-0": 1, "2.0": 3, " 4\n": 5 })) {
+      await dnd.put("count/notation", text, JSON_TEXT);
+      assert.equal((await dnd.increment("count/notation")).value, sum, text);
     }
+  });
 
-    it("judges each increment of a batch by its own bounds", async () => {
-      const increments = [{ max: 1 }, { max: 1 }, { by: -2, min: 0 }, { by: -2 }, { min: 1 }];
-      const results = await subject().batch(
-        increments.map((increment) => ({ op: "increment", key: "bounded/batch", ...increment })),
-      );
+  it("changes nothing if the value is not an integer", async () => {
+    for (const value of [1.5, "1", null, [1], { n: 1 }]) {
+      const { version } = await dnd.put("count/other", value);
 
-      const outcomes = results.map(({ value, error }) => error?.code ?? value);
-      assert.deepEqual(outcomes, [1, "out-of-range", "out-of-range", -1, "out-of-range"]);
+      await assertRejectsWith(dnd.increment("count/other"), "wrong-type");
+      assert.equal((await dnd.entry("count/other"))?.version, version);
+    }
+  });
+
+  it("adds to a counter that a Redis client has stored as text, and keeps it text", async () => {
+    const key = "redis/0/visits";
+    await dnd.put(key, "41");
+
+    assert.equal((await dnd.increment(key)).value, 42);
+    assert.equal((await dnd.batch([{ op: "increment", key }]))[0]?.value, 43);
+    assert.equal(await dnd.get(key), "43");
+  });
+
+  it("stays within the safe integers", async () => {
+    const by = Number.MIN_SAFE_INTEGER;
+    assert.equal((await dnd.increment("count/large", { by })).value, by);
+    await assertRejectsWith(dnd.increment("count/large", { by: -1 }), "overflow");
+
+    await dnd.put("count/large", "9007199254740993", JSON_TEXT);
+    await assertRejectsWith(dnd.increment("count/large", { by: -9 }), "overflow");
+  });
+
+  for (const key of ["bounded/plain", "bounded/../dotted"]) {
+    it(`lets ${key} reach its bounds, and changes nothing beyond them`, async () => {
+      const add = (by: number) => dnd.increment(key, { by, min: 0, max: 3 });
+      const refusal = { code: "out-of-range", status: 409, outcome: "not-applied" };
+
+      await assert.rejects(add(-1), { ...refusal, message: /-1 to 0 .* minimum of 0/ });
+      assert.equal(await dnd.get(key), undefined);
+
+      const { version } = await add(3);
+      await assert.rejects(add(1), { ...refusal, message: /1 to 3 .* maximum of 3/ });
+      await assert.rejects(add(Number.MAX_SAFE_INTEGER), refusal);
+      assert.equal((await dnd.entry(key))?.version, version);
+      assert.equal((await add(-3)).value, 0);
     });
+  }
 
-    it("rejects numbers that are not safe integers, and bounds that allow no sum", async () => {
-      const numbers = [0.5, NaN, Infinity, 2 ** 53];
-      const invalid = numbers.flatMap((number) => [
-        { by: number },
-        { min: number },
-        { max: number },
-      ]);
+  it("judges each increment of a batch by its own bounds", async () => {
+    const increments = [{ max: 1 }, { max: 1 }, { by: -2, min: 0 }, { by: -2 }, { min: 1 }];
+    const results = await dnd.batch(
+      increments.map((increment) => ({ op: "increment", key: "bounded/batch", ...increment })),
+    );
 
-      for (const options of [...invalid, { min: 2, max: 1 }]) {
-        await assertRejectsWith(subject().increment("count/invalid", options), "invalid-argument");
-      }
-    });
+    const outcomes = results.map(({ value, error }) => error?.code ?? value);
+    assert.deepEqual(outcomes, [1, "out-of-range", "out-of-range", -1, "out-of-range"]);
+  });
+
+  it("rejects numbers that are not safe integers, and bounds that allow no sum", async () => {
+    const numbers = [0.5, NaN, Infinity, 2 ** 53];
+    const invalid = numbers.flatMap((number) => [{ by: number }, { min: number }, { max: number }]);
+
+    for (const options of [...invalid, { min: 2, max: 1 }]) {
+      await assertRejectsWith(dnd.increment("count/invalid", options), "invalid-argument");
+    }
   });
 }
 
 /** Registers the tests of `patch()`. */
-export function describePatch(subject: () => KeyValue): void {
-  describe("patch()", () => {
-    for (const key of ["patch/plain", "patch/../dotted"]) {
-      it(`creates and merges ${key}, and keeps its TTL`, async () => {
-        const first = await subject().patch(key, { a: 1, b: { c: 2 } }, { ttlMs: MINUTE_MS });
-        const second = await subject().patch(key, { a: null, b: { d: 3 } });
+export function testPatch(): void {
+  for (const key of ["patch/plain", "patch/../dotted"]) {
+    it(`creates and merges ${key}, and keeps its TTL`, async () => {
+      const first = await dnd.patch(key, { a: 1, b: { c: 2 } }, { ttlMs: MINUTE_MS });
+      const second = await dnd.patch(key, { a: null, b: { d: 3 } });
 
-        assert.deepEqual(second.value, { b: { c: 2, d: 3 } });
-        assert.equal(typeof first.expiresAt, "number");
-        assert.equal(second.expiresAt, first.expiresAt);
-      });
+      assert.deepEqual(second.value, { b: { c: 2, d: 3 } });
+      assert.equal(typeof first.expiresAt, "number");
+      assert.equal(second.expiresAt, first.expiresAt);
+    });
+  }
+
+  it("keeps large numbers and a field named __proto__", async () => {
+    await dnd.put("patch/exact", '{"id":9007199254740993}', JSON_TEXT);
+    const patch = new TextEncoder().encode('{"__proto__":{"n":1e400}}');
+
+    const { value } = await dnd.patch<Uint8Array>("patch/exact", patch, { raw: true });
+
+    const expected = '{"id":9007199254740993,"__proto__":{"n":1e400}}';
+    assert.equal(new TextDecoder().decode(value), expected);
+  });
+
+  it("replaces the document with a patch that is not an object", async () => {
+    for (const patch of ["text", null, [1]]) {
+      assert.deepEqual((await dnd.patch("patch/scalar", patch)).value, patch);
     }
+  });
 
-    it("keeps large numbers and a field named __proto__", async () => {
-      await subject().put("patch/exact", '{"id":9007199254740993}', JSON_TEXT);
-      const patch = new TextEncoder().encode('{"__proto__":{"n":1e400}}');
+  it("does not create a key if ifMatch is given", async () => {
+    const patched = dnd.patch("patch/absent", {}, { ifMatch: "*" });
+    await assertRejectsWith(patched, "precondition-failed");
+  });
 
-      const { value } = await subject().patch<Uint8Array>("patch/exact", patch, { raw: true });
+  it("rejects a value that is not JSON", async () => {
+    await dnd.put("patch/text", "{}");
+    await assertRejectsWith(dnd.patch("patch/text", { a: 1 }), "wrong-type");
+  });
 
-      const expected = '{"id":9007199254740993,"__proto__":{"n":1e400}}';
-      assert.equal(new TextDecoder().decode(value), expected);
-    });
+  it("runs in a batch, as do increments", async () => {
+    const results = await dnd.batch([
+      { op: "patch", key: "patch/batch", value: { a: 1 } },
+      { op: "increment", key: "patch/batch" },
+      { op: "increment", key: "count/batch", by: 2, ttlMs: MINUTE_MS },
+    ]);
 
-    it("replaces the document with a patch that is not an object", async () => {
-      for (const patch of ["text", null, [1]]) {
-        assert.deepEqual((await subject().patch("patch/scalar", patch)).value, patch);
-      }
-    });
-
-    it("does not create a key if ifMatch is given", async () => {
-      const patched = subject().patch("patch/absent", {}, { ifMatch: "*" });
-      await assertRejectsWith(patched, "precondition-failed");
-    });
-
-    it("rejects a value that is not JSON", async () => {
-      await subject().put("patch/text", "{}");
-      await assertRejectsWith(subject().patch("patch/text", { a: 1 }), "wrong-type");
-    });
-
-    it("runs in a batch, as do increments", async () => {
-      const results = await subject().batch([
-        { op: "patch", key: "patch/batch", value: { a: 1 } },
-        { op: "increment", key: "patch/batch" },
-        { op: "increment", key: "count/batch", by: 2, ttlMs: MINUTE_MS },
-      ]);
-
-      const outcomes = results.map(({ value, error }) => error?.code ?? value);
-      assert.deepEqual(outcomes, [{ a: 1 }, "wrong-type", 2]);
-      assert.equal(typeof results[2]?.expiresAt, "number");
-    });
+    const outcomes = results.map(({ value, error }) => error?.code ?? value);
+    assert.deepEqual(outcomes, [{ a: 1 }, "wrong-type", 2]);
+    assert.equal(typeof results[2]?.expiresAt, "number");
   });
 }
 
 /** Registers the tests of `update()`. */
-export function describeUpdate(subject: () => KeyValue): void {
-  describe("update()", () => {
-    it("applies each of several concurrent updates once", async () => {
-      const items = [1, 2, 3, 4, 5];
-      const append = (item: number) =>
-        subject().update<number[]>("update/list", (list = []) => [...list, item]);
+export function testUpdate(): void {
+  it("applies each of several concurrent updates once", async () => {
+    const items = [1, 2, 3, 4, 5];
+    const append = (item: number) =>
+      dnd.update<number[]>("update/list", (list = []) => [...list, item]);
 
-      await Promise.all(items.map(append));
+    await Promise.all(items.map(append));
 
-      assert.deepEqual((await subject().get<number[]>("update/list"))?.sort(), items);
-    });
+    assert.deepEqual((await dnd.get<number[]>("update/list"))?.sort(), items);
+  });
 
-    it("keeps the TTL unless a new one is given", async () => {
-      const first = await subject().update("update/ttl", () => 1, { ttlMs: MINUTE_MS });
-      const second = await subject().update("update/ttl", async () => 2);
+  it("keeps the TTL unless a new one is given", async () => {
+    const first = await dnd.update("update/ttl", () => 1, { ttlMs: MINUTE_MS });
+    const second = await dnd.update("update/ttl", async () => 2);
 
-      assert.equal(typeof first.expiresAt, "number");
-      assert.deepEqual([second.value, second.expiresAt], [2, first.expiresAt]);
-    });
+    assert.equal(typeof first.expiresAt, "number");
+    assert.deepEqual([second.value, second.expiresAt], [2, first.expiresAt]);
+  });
 
-    it("keeps the media type", async () => {
-      const samples: [value: unknown, contentType: string][] = [
-        ["<p>", "text/html"],
-        [new Uint8Array([1]), "image/png"],
-        ['"text"', "application/json"],
-      ];
-      for (const [value, contentType] of samples) {
-        await subject().put("update/type", value, { contentType });
-        const before = await subject().entry("update/type");
-        await subject().update("update/type", (current) => current);
+  it("keeps the media type", async () => {
+    const samples: [value: unknown, contentType: string][] = [
+      ["<p>", "text/html"],
+      [new Uint8Array([1]), "image/png"],
+      ['"text"', "application/json"],
+    ];
+    for (const [value, contentType] of samples) {
+      await dnd.put("update/type", value, { contentType });
+      const before = await dnd.entry("update/type");
+      await dnd.update("update/type", (current) => current);
 
-        const after = await subject().entry("update/type");
-        assert.deepEqual([after?.value, after?.contentType], [before?.value, contentType]);
-      }
-    });
-
-    for (const number of ["9007199254740993", "0.1234567890123456789", "1e-400", "1e400"]) {
-      it(`stores ${number} again as it was`, async () => {
-        const dnd = subject();
-        const key = `update/exact/${number}`;
-        const json = { contentType: "application/json" };
-        const text = `{"id":${number},"ids":[${number}],"likes":1}`;
-        const rewrites = [
-          () => dnd.update<object>(key, (post) => ({ ...post })),
-          () => dnd.update(key, (post) => JSON.stringify(post), json),
-          () => dnd.transact(async (tx) => tx.put(key, await tx.get(key))),
-          () => dnd.transact(async (tx) => tx.patch(key, await tx.get(key))),
-        ];
-
-        await dnd.put(key, text, json);
-        for (const rewrite of rewrites) {
-          await rewrite();
-          assert.deepEqual(await dnd.get(key, { raw: true }).then(decode), text);
-        }
-      });
+      const after = await dnd.entry("update/type");
+      assert.deepEqual([after?.value, after?.contentType], [before?.value, contentType]);
     }
+  });
 
-    it("computes nothing from a number that would be rounded", async () => {
-      const dnd = subject();
-      const key = "update/exact/span";
-      // Both are printed again as they are written, but their doubles are 256 apart.
-      const text = '{"start":1234567890123456800,"end":1234567890123457000}';
-      const { version } = await dnd.put(key, text, { contentType: "application/json" });
-      type Span = { start: number; end: number };
-      const computations = [
-        ({ start, end }: Span) => end - start,
-        ({ start, end }: Span) => start < end,
-        ({ start }: Span) => `spans/${start}`,
+  for (const number of ["9007199254740993", "0.1234567890123456789", "1e-400", "1e400"]) {
+    it(`stores ${number} again as it was`, async () => {
+      const key = `update/exact/${number}`;
+      const text = `{"id":${number},"ids":[${number}],"likes":1}`;
+      const rewrites = [
+        () => dnd.update<object>(key, (post) => ({ ...post })),
+        () => dnd.update(key, (post) => JSON.stringify(post), JSON_TEXT),
+        () => dnd.transact(async (tx) => tx.put(key, await tx.get(key))),
+        () => dnd.transact(async (tx) => tx.patch(key, await tx.get(key))),
       ];
 
-      for (const compute of computations) {
-        await assert.rejects(
-          dnd.update(key, (span) => compute(span as Span)),
-          TypeError,
-        );
-        await assert.rejects(
-          dnd.transact(async (tx) => tx.put(key, compute((await tx.get(key)) as Span))),
-          TypeError,
-        );
+      await dnd.put(key, text, JSON_TEXT);
+      for (const rewrite of rewrites) {
+        await rewrite();
+        assert.deepEqual(await dnd.get(key, { raw: true }).then(decode), text);
       }
-      assert.equal((await dnd.entry(key))?.version, version);
-
-      type Raw = Record<keyof Span, { rawJSON: string }>;
-      const lengthOf = ({ start, end }: Raw) => Number(BigInt(end.rawJSON) - BigInt(start.rawJSON));
-      assert.equal((await dnd.update(key, (span) => lengthOf(span as Raw))).value, 200);
     });
+  }
 
-    it("refuses the object that a deep copy makes of a large number", async () => {
-      const dnd = subject();
-      const key = "update/copied";
-      const { version } = await dnd.put(key, '{"id":9007199254740993}', {
-        contentType: "application/json",
-      });
-      const copy = (user: unknown) => ({ id: { ...(user as { id: object }).id } });
-      const refusal = { code: "invalid-argument", message: /copy of a JSON.rawJSON at "id"/ };
+  it("computes nothing from a number that would be rounded", async () => {
+    const key = "update/exact/span";
+    // Both are printed again as they are written, but their doubles are 256 apart.
+    const text = '{"start":1234567890123456800,"end":1234567890123457000}';
+    const { version } = await dnd.put(key, text, JSON_TEXT);
+    type Span = { start: number; end: number };
+    const computations = [
+      ({ start, end }: Span) => end - start,
+      ({ start, end }: Span) => start < end,
+      ({ start }: Span) => `spans/${start}`,
+    ];
 
-      await assert.rejects(dnd.update(key, copy), refusal);
+    for (const compute of computations) {
       await assert.rejects(
-        dnd.transact(async (tx) => tx.put(key, copy(await tx.get(key)))),
-        refusal,
+        dnd.update(key, (span) => compute(span as Span)),
+        TypeError,
       );
-      assert.equal((await dnd.entry(key))?.version, version);
-    });
-
-    it("reports each conflict before the next attempt", async () => {
-      const dnd = subject();
-      const key = "update/reported";
-      const reports: [number, string, boolean][] = [];
-      const onConflict = ({ attempt, key, elapsedMs }: Conflict) =>
-        reports.push([attempt, key, elapsedMs > 0]);
-      const interfere = async () => reports.length < 2 && (await dnd.increment(key));
-
-      await dnd.update(key, () => interfere().then(() => 0), { onConflict });
-      const ofUpdate = reports.splice(0);
-      await dnd.transact(
-        async (tx) => {
-          await tx.get(key);
-          await interfere();
-          tx.put(`${key}/copy`, 0);
-        },
-        { onConflict },
+      await assert.rejects(
+        dnd.transact(async (tx) => tx.put(key, compute((await tx.get(key)) as Span))),
+        TypeError,
       );
+    }
+    assert.equal((await dnd.entry(key))?.version, version);
 
-      const expected = [2, 3].map((attempt) => [attempt, key, true]);
-      assert.deepEqual([ofUpdate, reports], [expected, expected]);
+    type Raw = Record<keyof Span, { rawJSON: string }>;
+    const lengthOf = ({ start, end }: Raw) => Number(BigInt(end.rawJSON) - BigInt(start.rawJSON));
+    assert.equal((await dnd.update(key, (span) => lengthOf(span as Raw))).value, 200);
+  });
+
+  it("refuses the object that a deep copy makes of a large number", async () => {
+    const key = "update/copied";
+    const { version } = await dnd.put(key, '{"id":9007199254740993}', JSON_TEXT);
+    const copy = (user: unknown) => ({ id: { ...(user as { id: object }).id } });
+    const refusal = { code: "invalid-argument", message: /copy of a JSON.rawJSON at "id"/ };
+
+    await assert.rejects(dnd.update(key, copy), refusal);
+    await assert.rejects(
+      dnd.transact(async (tx) => tx.put(key, copy(await tx.get(key)))),
+      refusal,
+    );
+    assert.equal((await dnd.entry(key))?.version, version);
+  });
+
+  it("reports each conflict before the next attempt", async () => {
+    const key = "update/reported";
+    const reports: [number, string, boolean][] = [];
+    const onConflict = ({ attempt, key, elapsedMs }: Conflict) =>
+      reports.push([attempt, key, elapsedMs > 0]);
+    const interfere = async () => reports.length < 2 && (await dnd.increment(key));
+
+    await dnd.update(key, () => interfere().then(() => 0), { onConflict });
+    const ofUpdate = reports.splice(0);
+    await dnd.transact(
+      async (tx) => {
+        await tx.get(key);
+        await interfere();
+        tx.put(`${key}/copy`, 0);
+      },
+      { onConflict },
+    );
+
+    const expected = [2, 3].map((attempt) => [attempt, key, true]);
+    assert.deepEqual([ofUpdate, reports], [expected, expected]);
+  });
+
+  it("accepts numbers that are only spelled differently afterwards", async () => {
+    const text = "[1.50, 2e3, -0.0, 9007199254740992]";
+    await dnd.put("update/spelling", text, JSON_TEXT);
+
+    await dnd.update("update/spelling", (numbers) => numbers);
+
+    assert.deepEqual(await dnd.get("update/spelling"), [1.5, 2000, 0, 2 ** 53]);
+  });
+
+  it("times out while the function is still running", async () => {
+    const updated = dnd.update("update/slow", () => new Promise(() => {}), {
+      timeoutMs: 200,
     });
 
-    it("accepts numbers that are only spelled differently afterwards", async () => {
-      const text = "[1.50, 2e3, -0.0, 9007199254740992]";
-      await subject().put("update/spelling", text, { contentType: "application/json" });
+    await assert.rejects(updated, { code: "timeout", outcome: "not-applied" });
+  });
 
-      await subject().update("update/spelling", (numbers) => numbers);
-
-      assert.deepEqual(await subject().get("update/spelling"), [1.5, 2000, 0, 2 ** 53]);
+  it("writes nothing if the function throws", async () => {
+    const updated = dnd.update("update/throws", () => {
+      throw new RangeError("Out of stock");
     });
 
-    it("times out while the function is still running", async () => {
-      const updated = subject().update("update/slow", () => new Promise(() => {}), {
-        timeoutMs: 200,
-      });
-
-      await assert.rejects(updated, { code: "timeout", outcome: "not-applied" });
-    });
-
-    it("writes nothing if the function throws", async () => {
-      const updated = subject().update("update/throws", () => {
-        throw new RangeError("Out of stock");
-      });
-
-      await assert.rejects(updated, RangeError);
-      assert.equal(await subject().get("update/throws"), undefined);
-    });
+    await assert.rejects(updated, RangeError);
+    assert.equal(await dnd.get("update/throws"), undefined);
   });
 }

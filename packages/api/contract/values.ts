@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import type { KeyValue } from "../key_value.ts";
-import { assertRejectsWith } from "./assertions.ts";
+import { assertRejectsWith, dnd, JSON_TEXT } from "./subject.ts";
 
 const JSON_TYPE = "application/json";
 const TEXT_TYPE = "text/plain; charset=utf-8";
@@ -24,93 +23,80 @@ const SAMPLES: readonly { value: unknown; contentType: string }[] = [
 const KEYS = ["value", "value/../value"];
 
 /** Registers the tests of value encoding. */
-export function describeValues(subject: () => KeyValue): void {
-  describe("values", () => {
-    it("returns each value unchanged, with its metadata", async () => {
-      const dnd = subject();
-
-      for (const { value, contentType } of SAMPLES) {
-        for (const key of KEYS) {
-          const { version } = await dnd.put(key, value);
-
-          const entry = await dnd.entry(key);
-          assert.ok(entry !== undefined);
-          assert.deepEqual(entry.value, value);
-          assert.equal(entry.key, key);
-          assert.equal(entry.version, version);
-          assert.equal(entry.contentType, contentType);
-          assert.ok(Math.abs(entry.modifiedAt - Date.now()) < 60_000);
-        }
-      }
-    });
-
-    it("stores an explicit content type", async () => {
-      const dnd = subject();
-
-      await dnd.put("value", "a;b", { contentType: "text/csv" });
-
-      assert.equal((await dnd.entry("value"))?.contentType, "text/csv");
-    });
-
-    it("stores JSON text verbatim and parses it on read", async () => {
-      const dnd = subject();
-      const text = ' {"a" : 1}';
-
-      await dnd.put("value", text, { contentType: JSON_TYPE });
-
-      assert.deepEqual(await dnd.get("value"), { a: 1 });
-      assert.equal((await dnd.entry("value"))?.size, text.length);
-    });
-
-    it("returns the stored bytes for a raw read", async () => {
-      const dnd = subject();
-
+export function testValues(): void {
+  it("returns each value unchanged, with its metadata", async () => {
+    for (const { value, contentType } of SAMPLES) {
       for (const key of KEYS) {
-        for (const text of [' {"a" : 1}', '"5"']) {
-          await dnd.put(key, text, { contentType: JSON_TYPE });
+        const { version } = await dnd.put(key, value);
 
-          const bytes = await dnd.get<Uint8Array>(key, { raw: true });
-          assert.equal(new TextDecoder().decode(bytes), text);
-        }
+        const entry = await dnd.entry(key);
+        assert.ok(entry !== undefined);
+        assert.deepEqual(entry.value, value);
+        assert.equal(entry.key, key);
+        assert.equal(entry.version, version);
+        assert.equal(entry.contentType, contentType);
+        assert.ok(Math.abs(entry.modifiedAt - Date.now()) < 60_000);
       }
-    });
+    }
+  });
 
-    it("returns the stored bytes for a raw list and a raw watch", async () => {
-      const dnd = subject();
-      const bytes = new TextEncoder().encode('{"price": 1.10, "id": 1234567890123456789}');
-      const options = { prefix: "raw/", values: true, raw: true };
-      const { watchCursor } = await dnd.list({ watch: true });
-      await dnd.put("raw/1", bytes, { contentType: JSON_TYPE });
+  it("stores an explicit content type", async () => {
+    await dnd.put("value", "a;b", { contentType: "text/csv" });
 
-      const { items } = await dnd.list<Uint8Array>(options);
-      assert.deepEqual([...(items[0]?.value ?? [])], [...bytes]);
-      for await (const change of dnd.watch<Uint8Array>({ ...options, after: watchCursor })) {
-        assert.ok(change.type === "put");
-        assert.deepEqual([...(change.value ?? [])], [...bytes]);
-        break;
+    assert.equal((await dnd.entry("value"))?.contentType, "text/csv");
+  });
+
+  it("stores JSON text verbatim and parses it on read", async () => {
+    const text = ' {"a" : 1}';
+
+    await dnd.put("value", text, JSON_TEXT);
+
+    assert.deepEqual(await dnd.get("value"), { a: 1 });
+    assert.equal((await dnd.entry("value"))?.size, text.length);
+  });
+
+  it("returns the stored bytes for a raw read", async () => {
+    for (const key of KEYS) {
+      for (const text of [' {"a" : 1}', '"5"']) {
+        await dnd.put(key, text, JSON_TEXT);
+
+        const bytes = await dnd.get<Uint8Array>(key, { raw: true });
+        assert.equal(new TextDecoder().decode(bytes), text);
       }
-    });
+    }
+  });
 
-    it("rejects a value that cannot be encoded without loss", async () => {
-      const dnd = subject();
-      const cycle: unknown[] = [];
-      cycle.push(cycle);
-      const values = [undefined, NaN, [undefined], { a: 1n }, new Map([[1, 2]]), cycle, "\ud83d"];
+  it("returns the stored bytes for a raw list and a raw watch", async () => {
+    const bytes = new TextEncoder().encode('{"price": 1.10, "id": 1234567890123456789}');
+    const options = { prefix: "raw/", values: true, raw: true };
+    const { watchCursor } = await dnd.list({ watch: true });
+    await dnd.put("raw/1", bytes, JSON_TEXT);
 
-      for (const value of values) {
-        await assertRejectsWith(dnd.put("lossy", value), "invalid-argument");
-      }
+    const { items } = await dnd.list<Uint8Array>(options);
+    assert.deepEqual([...(items[0]?.value ?? [])], [...bytes]);
+    for await (const change of dnd.watch<Uint8Array>({ ...options, after: watchCursor })) {
+      assert.ok(change.type === "put");
+      assert.deepEqual([...(change.value ?? [])], [...bytes]);
+      break;
+    }
+  });
 
-      assert.equal(await dnd.get("lossy"), undefined);
-    });
+  it("rejects a value that cannot be encoded without loss", async () => {
+    const cycle: unknown[] = [];
+    cycle.push(cycle);
+    const values = [undefined, NaN, [undefined], { a: 1n }, new Map([[1, 2]]), cycle, "\ud83d"];
 
-    it("rejects malformed JSON under a JSON content type", async () => {
-      const dnd = subject();
+    for (const value of values) {
+      await assertRejectsWith(dnd.put("lossy", value), "invalid-argument");
+    }
 
-      const write = dnd.put("malformed", "{oops", { contentType: JSON_TYPE });
+    assert.equal(await dnd.get("lossy"), undefined);
+  });
 
-      await assertRejectsWith(write, "invalid-json");
-      assert.equal(await dnd.get("malformed"), undefined);
-    });
+  it("rejects malformed JSON under a JSON content type", async () => {
+    const write = dnd.put("malformed", "{oops", JSON_TEXT);
+
+    await assertRejectsWith(write, "invalid-json");
+    assert.equal(await dnd.get("malformed"), undefined);
   });
 }

@@ -1,124 +1,116 @@
 import assert from "node:assert/strict";
-import type { KeyValue } from "../key_value.ts";
 import type { Change } from "../results.ts";
+import { dnd } from "./subject.ts";
 
 /** Registers the tests of `watch()`. */
-export function describeWatches(subject: () => KeyValue): void {
-  describe("watch()", () => {
-    it("gets a cursor only from a list that asks for one", async () => {
-      assert.equal("watchCursor" in (await subject().list()), false);
+export function testWatches(): void {
+  it("gets a cursor only from a list that asks for one", async () => {
+    assert.equal("watchCursor" in (await dnd.list()), false);
+  });
+
+  it("replays the changes under a prefix since a list, in order", async () => {
+    const { watchCursor } = await dnd.list({ watch: true });
+    const put = await dnd.put("replay/a", "one");
+    await dnd.put("unrelated", 1);
+    const deletion = await dnd.delete("replay/a");
+
+    const changes = dnd.watch({ prefix: "replay/", values: true, after: watchCursor });
+    const first = await nextChange(changes);
+    const second = await nextChange(changes);
+    await changes.return?.();
+
+    assert.deepEqual(summarize(first), { type: "put", key: "replay/a", version: put.version });
+    assert.deepEqual(summarize(second), {
+      type: "delete",
+      key: "replay/a",
+      version: deletion.version,
     });
+  });
 
-    it("replays the changes under a prefix since a list, in order", async () => {
-      const dnd = subject();
-      const { watchCursor } = await dnd.list({ watch: true });
-      const put = await dnd.put("replay/a", "one");
-      await dnd.put("unrelated", 1);
-      const deletion = await dnd.delete("replay/a");
+  it("continues with live changes after the replay", async () => {
+    const { watchCursor } = await dnd.list({ watch: true });
+    await dnd.put("live/a", "one");
+    const changes = dnd.watch({ prefix: "live/", values: true, after: watchCursor });
+    await nextChange(changes);
 
-      const changes = dnd.watch({ prefix: "replay/", values: true, after: watchCursor });
-      const first = await nextChange(changes);
-      const second = await nextChange(changes);
-      await changes.return?.();
+    const { version } = await dnd.put("live/b", "two");
+    const change = await nextChange(changes);
+    await changes.return?.();
 
-      assert.deepEqual(summarize(first), { type: "put", key: "replay/a", version: put.version });
-      assert.deepEqual(summarize(second), {
-        type: "delete",
-        key: "replay/a",
-        version: deletion.version,
-      });
-    });
+    assert.deepEqual(summarize(change), { type: "put", key: "live/b", version });
+    assert.equal(change.type === "put" && change.value, "two");
+  });
 
-    it("continues with live changes after the replay", async () => {
-      const dnd = subject();
-      const { watchCursor } = await dnd.list({ watch: true });
-      await dnd.put("live/a", "one");
-      const changes = dnd.watch({ prefix: "live/", values: true, after: watchCursor });
-      await nextChange(changes);
+  it("decodes the values of keys that updates have created", async () => {
+    const { watchCursor } = await dnd.list({ watch: true });
+    const changes = dnd.watch({ prefix: "updated/", values: true, after: watchCursor });
+    await dnd.increment("updated/count");
+    const count = await nextChange(changes);
+    await dnd.patch("updated/user", { name: "Jack" });
+    const user = await nextChange(changes);
+    await changes.return?.();
 
-      const { version } = await dnd.put("live/b", "two");
-      const change = await nextChange(changes);
-      await changes.return?.();
+    assert.deepEqual(
+      [count, user].map((change) => change.type === "put" && [change.contentType, change.value]),
+      [
+        ["application/json", 1],
+        ["application/json", { name: "Jack" }],
+      ],
+    );
+  });
 
-      assert.deepEqual(summarize(change), { type: "put", key: "live/b", version });
-      assert.equal(change.type === "put" && change.value, "two");
-    });
+  it("starts with the current keys if asked to, and goes on with the changes", async () => {
+    await dnd.batch(
+      ["a", "b", "c"].map((name) => ({ op: "put", key: `now/${name}`, value: name })),
+    );
+    await dnd.delete("now/b");
 
-    it("decodes the values of keys that updates have created", async () => {
-      const dnd = subject();
-      const { watchCursor } = await dnd.list({ watch: true });
-      const changes = dnd.watch({ prefix: "updated/", values: true, after: watchCursor });
-      await dnd.increment("updated/count");
-      const count = await nextChange(changes);
-      await dnd.patch("updated/user", { name: "Jack" });
-      const user = await nextChange(changes);
-      await changes.return?.();
+    const events: string[] = [];
+    for await (const change of dnd.watch({ prefix: "now/", values: true, initial: true })) {
+      events.push(change.type === "put" ? `${change.key}=${String(change.value)}` : change.type);
+      if (change.type === "synced") {
+        await dnd.delete("now/a");
+      } else if (change.type === "delete") {
+        break;
+      }
+    }
 
-      assert.deepEqual(
-        [count, user].map((change) => change.type === "put" && [change.contentType, change.value]),
-        [
-          ["application/json", 1],
-          ["application/json", { name: "Jack" }],
-        ],
-      );
-    });
+    assert.deepEqual(events, ["now/a=a", "now/c=c", "synced", "delete"]);
+  });
 
-    it("starts with the current keys if asked to, and goes on with the changes", async () => {
-      const dnd = subject();
-      await dnd.batch(
-        ["a", "b", "c"].map((name) => ({ op: "put", key: `now/${name}`, value: name })),
-      );
-      await dnd.delete("now/b");
-
-      const events: string[] = [];
-      for await (const change of dnd.watch({ prefix: "now/", values: true, initial: true })) {
-        events.push(change.type === "put" ? `${change.key}=${String(change.value)}` : change.type);
-        if (change.type === "synced") {
-          await dnd.delete("now/a");
-        } else if (change.type === "delete") {
+  it("repeats a key after a reset, but not when it resumes after synced", async () => {
+    await dnd.batch(["again", "again/not"].map((key) => ({ op: "put", key, value: 1 })));
+    const take = async (count: number, after?: string) => {
+      const events = [];
+      for await (const event of dnd.watch({ key: "again", initial: true, after })) {
+        if (events.push(event) === count) {
           break;
         }
       }
+      return events;
+    };
+    const typesOf = (events: { type: string }[]) => events.map(({ type }) => type);
 
-      assert.deepEqual(events, ["now/a=a", "now/c=c", "synced", "delete"]);
+    const [put, synced] = await take(2);
+    assert.deepEqual(typesOf(await take(3, put?.id)), ["reset", "put", "synced"]);
+    await dnd.delete("again");
+    assert.deepEqual(typesOf(await take(1, synced?.id)), ["delete"]);
+  });
+
+  it("ends without an error when its signal aborts", async () => {
+    const controller = new AbortController();
+    const { watchCursor } = await dnd.list({ watch: true });
+    await dnd.put("abort/a", 1);
+    const changes = dnd.watch({
+      prefix: "abort/",
+      after: watchCursor,
+      signal: controller.signal,
     });
+    await nextChange(changes);
 
-    it("repeats a key after a reset, but not when it resumes after synced", async () => {
-      const dnd = subject();
-      await dnd.batch(["again", "again/not"].map((key) => ({ op: "put", key, value: 1 })));
-      const take = async (count: number, after?: string) => {
-        const events = [];
-        for await (const event of dnd.watch({ key: "again", initial: true, after })) {
-          if (events.push(event) === count) {
-            break;
-          }
-        }
-        return events;
-      };
-      const typesOf = (events: { type: string }[]) => events.map(({ type }) => type);
+    controller.abort();
 
-      const [put, synced] = await take(2);
-      assert.deepEqual(typesOf(await take(3, put?.id)), ["reset", "put", "synced"]);
-      await dnd.delete("again");
-      assert.deepEqual(typesOf(await take(1, synced?.id)), ["delete"]);
-    });
-
-    it("ends without an error when its signal aborts", async () => {
-      const dnd = subject();
-      const controller = new AbortController();
-      const { watchCursor } = await dnd.list({ watch: true });
-      await dnd.put("abort/a", 1);
-      const changes = dnd.watch({
-        prefix: "abort/",
-        after: watchCursor,
-        signal: controller.signal,
-      });
-      await nextChange(changes);
-
-      controller.abort();
-
-      assert.equal((await changes.next()).done, true);
-    });
+    assert.equal((await changes.next()).done, true);
   });
 }
 
