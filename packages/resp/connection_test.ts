@@ -1,5 +1,7 @@
 import { Duplex } from "node:stream";
+import { mock } from "node:test";
 import { setImmediate, setTimeout } from "node:timers/promises";
+import { performance } from "@dnd/async";
 import { expect } from "chai";
 import { Connection } from "./connection.ts";
 import type { Keyspace } from "./host.ts";
@@ -98,6 +100,7 @@ describe("Connection", () => {
   beforeEach(() => {
     fixture = new Fixture();
   });
+  afterEach(() => mock.reset());
 
   it("holds no more memory for unread replies than it has charged", async () => {
     const queued: Uint8Array[] = [];
@@ -152,6 +155,18 @@ describe("Connection", () => {
     await fixture.finishRead("a");
     expect(fixture.socket.isPaused()).to.equal(false);
     expect(fixture.writes.join("")).to.equal(`$1\r\na\r\n${"+PONG\r\n".repeat(500)}`);
+  });
+
+  it("does not date new input back to the start of a long backlog", async () => {
+    await fixture.send(`PING\r\nGET a\r\n${"PING\r\n".repeat(500)}`);
+    await fixture.send("PING\r\n".repeat(20_000));
+    const now = performance.now() + 60_000;
+    mock.method(performance, "now", () => now);
+    const execute = mock.method(Session.prototype, "execute");
+
+    await fixture.finishRead("a");
+
+    expect(execute.mock.calls.at(-1)?.arguments[2]?.receivedAt).to.equal(now - 1_000);
   });
 
   it("lets the event loop turn between the chunks of a long request", async () => {

@@ -1,5 +1,5 @@
 import { mock } from "node:test";
-import { performance } from "@dnd/async";
+import { performance, sleep } from "@dnd/async";
 import { expect } from "chai";
 import { connect, MemoryHost } from "../_test_host.ts";
 import { LuaEngine } from "./engine.ts";
@@ -53,5 +53,50 @@ describe("A pause of the process", () => {
     runner.run(script, { interruptedMs: 0 });
 
     expect(runner.isReady(script)).to.equal(true);
+  });
+});
+
+describe("After a script has broken the engine", () => {
+  const hostile = { source: Buffer.from("return 2"), sha: "hostile" };
+  let culprit: ScriptRunner;
+  let now: number;
+
+  beforeEach(async () => {
+    culprit = new ScriptRunner();
+    await culprit.whenReady();
+    // Let any cooldown or reservation of an earlier test end, before the clock is stopped.
+    await sleep(400);
+    now = performance.now();
+    mock.method(performance, "now", () => now);
+    mock.method(LuaEngine.prototype, "run", function (this: LuaEngine) {
+      this.isUsable = false;
+      return null;
+    });
+    culprit.run(hostile, { interruptedMs: 0 });
+  });
+  afterEach(() => mock.reset());
+
+  it("only its connection has to pause once the engine is loaded again", async () => {
+    await culprit.whenReady();
+
+    expect([culprit.isReady(), new ScriptRunner().isReady()]).to.deep.equal([false, true]);
+    now += 100;
+    expect(culprit.isReady()).to.equal(true);
+  });
+
+  it("its connection is treated like any other after 2 s", async () => {
+    now += 2_000;
+    await culprit.whenReady();
+
+    expect(culprit.isReady()).to.equal(true);
+  });
+
+  it("its connection leaves time to a script that has waited for the engine", async () => {
+    await new ScriptRunner().whenReady();
+
+    now += 100;
+    expect(culprit.isReady()).to.equal(false);
+    now += 200;
+    expect(culprit.isReady()).to.equal(true);
   });
 });
