@@ -1,5 +1,5 @@
 // The unions, intersections and differences of sets and of sorted sets.
-import { syntaxError, toInteger, toKey, toKeyword } from "../commands/arguments.ts";
+import { syntaxError, toAtLeast, toInteger, toKey, toKeyword } from "../commands/arguments.ts";
 import {
   type Args,
   type ClientState,
@@ -107,15 +107,6 @@ function readInputs(workspace: Workspace, keys: readonly string[], type: Collect
   });
 }
 
-function toLimit(argument: Buffer): number {
-  const complaint = "LIMIT can't be negative";
-  const limit = Number(toInteger(argument, complaint));
-  if (limit < 0) {
-    throw new ReplyError(`ERR ${complaint}`);
-  }
-  return limit;
-}
-
 function parseOptions(args: readonly Buffer[], allowed: string[], keyCount: number): Options {
   const options = { ...NO_OPTIONS };
   for (let index = 0; index < args.length; index++) {
@@ -130,7 +121,7 @@ function parseOptions(args: readonly Buffer[], allowed: string[], keyCount: numb
     if (keyword === "weights") {
       options.weights = values.map((value) => toScore(value, "weight value is not a float"));
     } else if (keyword === "limit") {
-      options.limit = toLimit(values[0] as Buffer);
+      options.limit = toAtLeast(0, values[0] as Buffer, "LIMIT can't be negative");
     } else if (keyword === "aggregate") {
       options.aggregate = toKeyword(values[0] as Buffer);
     } else {
@@ -192,11 +183,7 @@ function setCommand(operator: Operator, form: "" | "store"): Command {
 }
 
 function planSetCount([count, ...rest]: Args, client: ClientState): Plan {
-  const complaint = "numkeys should be greater than 0";
-  const keyCount = Number(toInteger(count, complaint));
-  if (keyCount < 1) {
-    throw new ReplyError(`ERR ${complaint}`);
-  }
+  const keyCount = toAtLeast(1, count, "numkeys should be greater than 0");
   if (keyCount > rest.length) {
     throw new ReplyError("ERR Number of keys can't be greater than number of args");
   }

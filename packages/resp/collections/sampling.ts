@@ -1,7 +1,7 @@
 // The commands that return or remove several members: the counts that they take, and random choice.
 import { randomInt } from "node:crypto";
-import { syntaxError, toInteger, toKeyword } from "../commands/arguments.ts";
-import { RefusalError, type Reply, ReplyError } from "../reply.ts";
+import { syntaxError, toAtLeast, toInteger, toKeyword } from "../commands/arguments.ts";
+import { RefusalError, type Reply } from "../reply.ts";
 import { fromStored, type Members } from "./encoding.ts";
 import { hashRankingOf, type Ranked } from "./ranking.ts";
 
@@ -13,13 +13,7 @@ export function toPopCount([argument, ...excess]: readonly Buffer[]): number | u
   if (excess.length > 0) {
     throw syntaxError();
   }
-
-  const complaint = "value is out of range, must be positive";
-  const count = argument && Number(toInteger(argument, complaint));
-  if (count !== undefined && count < 0) {
-    throw new ReplyError(`ERR ${complaint}`);
-  }
-  return count;
+  return argument && toAtLeast(0, argument, "value is out of range, must be positive");
 }
 
 /** The option that adds the values to a reply, and how a value appears there. */

@@ -50,6 +50,15 @@ export function toInteger(
   return integer;
 }
 
+/** Parses a number with a lower bound. A malformed one gets the same complaint as a smaller one. */
+export function toAtLeast(min: number, argument: Buffer, complaint: string): number {
+  const number = Number(toInteger(argument, complaint));
+  if (number < min) {
+    throw new ReplyError(`ERR ${complaint}`);
+  }
+  return number;
+}
+
 /** Like {@linkcode toKey}, but returns undefined for a key that is too long. */
 export function toKeyIfValid(key: Buffer, { database, host }: ClientState): string | undefined {
   const { maxKeyBytes } = host.keyspace;

@@ -3,7 +3,7 @@ import type { SlowLog, SlowLogEntry, StoredValue } from "../host.ts";
 import { unescapeKey } from "../keys.ts";
 import { isUnderAny } from "../permissions.ts";
 import { OK, type Reply, ReplyError } from "../reply.ts";
-import { syntaxError, toInteger, toKey, toKeyword } from "./arguments.ts";
+import { syntaxError, toAtLeast, toInteger, toKey, toKeyword } from "./arguments.ts";
 import { type ClientState, type Command, readKey, replyWith } from "./command.ts";
 import { contentOf, Unloaded } from "./types.ts";
 
@@ -59,10 +59,7 @@ export const DIAGNOSTIC_COMMANDS: Command[] = [
         throw syntaxError();
       }
       const reason = "count should be greater than or equal to -1";
-      const count = args.length === 0 ? DEFAULT_ENTRY_COUNT : Number(toInteger(args[0], reason));
-      if (count < -1) {
-        throw new ReplyError(`ERR ${reason}`);
-      }
+      const count = args.length === 0 ? DEFAULT_ENTRY_COUNT : toAtLeast(-1, args[0], reason);
       return replyWith(entries.slice(0, count === -1 ? undefined : count).map(toReply));
     },
   },

@@ -117,31 +117,19 @@ const INTROSPECTION_COMMANDS: Command[] = [
   },
 ];
 
+const CONTAINER = { arity: -2, access: "read" } as const;
+
 /** The commands that only select a subcommand. */
 const CONTAINERS: CommandSpec[] = [
-  {
-    name: "client",
-    group: "connection",
-    summary: "Connection settings.",
-    arity: -2,
-    access: "read",
-  },
-  { name: "cluster", group: "cluster", summary: "The slot map.", arity: -2, access: "read" },
-  { name: "config", group: "server", summary: "Server parameters.", arity: -2, access: "read" },
-  { name: "memory", group: "server", summary: "Memory use.", arity: -2, access: "read" },
-  { name: "slowlog", group: "server", summary: "Slow commands.", arity: -2, access: "read" },
-  { name: "script", group: "scripting", summary: "Stored scripts.", arity: -2, access: "read" },
+  { ...CONTAINER, name: "client", group: "connection", summary: "Connection settings." },
+  { ...CONTAINER, name: "cluster", group: "cluster", summary: "The slot map." },
+  { ...CONTAINER, name: "config", group: "server", summary: "Server parameters." },
+  { ...CONTAINER, name: "memory", group: "server", summary: "Memory use." },
+  { ...CONTAINER, name: "slowlog", group: "server", summary: "Slow commands." },
+  { ...CONTAINER, name: "script", group: "scripting", summary: "Stored scripts." },
 ];
 
-const WITH_SUBCOMMANDS = new Set([
-  "client",
-  "cluster",
-  "config",
-  "command",
-  "memory",
-  "script",
-  "slowlog",
-]);
+const WITH_SUBCOMMANDS = new Set([...CONTAINERS.map(({ name }) => name), "command"]);
 
 const HELP_COMMANDS = Array.from(WITH_SUBCOMMANDS, (container): Command => ({
   ...INTROSPECTION,

@@ -340,14 +340,12 @@ export class LuaEngine {
       lua.lua_createtable(state, 0, 1);
       this.#push(isError ? reply.message : reply.simple);
       lua.lua_setfield(state, -2, isError ? "err" : "ok");
-    } else if ("verbatim" in reply) {
-      this.#push(reply.verbatim);
     } else if ("double" in reply) {
       this.#push(reply.double);
     } else if ("pairs" in reply) {
       this.#push(reply.pairs.flat());
-    } else if ("encoded" in reply) {
-      throw new TypeError("A script has received an encoded reply, which only CLUSTER SLOTS gives");
+    } else if ("encoded" in reply || "verbatim" in reply) {
+      throw new TypeError("A script has received a reply that only INFO and CLUSTER give");
     } else {
       const elements = reply instanceof Map ? [...reply].flat() : [...reply];
       lua.lua_createtable(state, elements.length, 0);

@@ -20,6 +20,7 @@ import { collectionOf, contentOf, typeOf } from "../commands/types.ts";
 import { Workspace } from "../commands/workspace.ts";
 import type { LikelyEffect, StoredValue } from "../host.ts";
 import {
+  asReply,
   INTERRUPTED,
   RefusalError,
   type Reply,
@@ -192,14 +193,11 @@ export class Evaluation implements PendingScript {
     try {
       return this.#runCommand(request, effects);
     } catch (error) {
-      if (!(error instanceof ReplyError)) {
-        throw error;
-      }
       if (error instanceof RefusalError) {
         const message = `${error.message}; the script has changed nothing`;
         effects.violation ??= new RefusalError(error.limit, message);
       }
-      return error;
+      return asReply(error);
     }
   }
 
@@ -225,7 +223,7 @@ export class Evaluation implements PendingScript {
       this.#checkMayWrite();
     }
     if (name === "time") {
-      return timeReply(Math.floor(effects.workspace.now));
+      return timeReply(effects.workspace.now);
     }
 
     const plan = spec.plan(args as readonly Buffer[] as Args, client);

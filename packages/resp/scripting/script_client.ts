@@ -115,7 +115,7 @@ export class ScriptClient {
 
   /** Whether a script's replicas are down. A loading node serves no key, and answers LOADING. */
   #isOutage(error: unknown): boolean {
-    return this.#host.isLoading !== true && OUTAGE_CODES.some((code) => hasCode(error, code));
+    return this.#host.isLoading !== true && hasCode(error, ...OUTAGE_CODES);
   }
 
   /** @throws {ReplyError} if the script is not valid Lua */
