@@ -31,7 +31,6 @@ const DEFAULT_RECONNECT_DELAY_MS = 1000;
 export async function* watchChanges<T>(
   transport: Transport,
   options: InitialWatchOptions,
-  { idleTimeoutMs = IDLE_TIMEOUT_MS }: { idleTimeoutMs?: number } = {},
 ): AsyncGenerator<Change<T> | Synced, void> {
   const { signal } = options;
   checkPrefix(options.prefix);
@@ -49,7 +48,7 @@ export async function* watchChanges<T>(
     // Without an id to resume from, the node cannot know that this client missed changes.
     let needsReset = hasConnected && lastEventId === "";
 
-    const stream = new WatchStream(transport, { idleTimeoutMs, patience });
+    const stream = new WatchStream(transport, patience);
     const connectedAt = performance.now();
     try {
       for await (const event of stream.events(request)) {

@@ -6,20 +6,17 @@ import type { Endpoint, Transfer } from "../failover/endpoint.ts";
 import type { ApiRequest, RequestMessage } from "../request.ts";
 import { parseEventStream, type ServerSentEvent } from "./sse.ts";
 import { type OpenStream, openStream, readStream, toText } from "../stream.ts";
-import type { Transport } from "../transport.ts";
+import { LIVENESS, type Transport } from "../transport.ts";
 
 /** Without pulses, a connection is presumed dead once it has missed two heartbeats. */
 export const IDLE_TIMEOUT_MS: number = 2 * WATCH_HEARTBEAT_INTERVAL_MS + 5_000;
 
 /** After this many intervals without a pulse, the node is suspect, and then the connection dead. */
 const SUSPECT_AFTER_PULSES = 1.25;
-const DEAD_AFTER_PULSES = 6;
-
-/** A single URL may be a load balancer, so only a new connection can lead to another node. */
-const DEAD_AFTER_PULSES_WITH_ONE_URL = 3;
+const DEAD_AFTER_PULSES = 5;
 
 /** How often a client asks about a suspect node, for all of its watches together. */
-const CHECK_INTERVAL_MS = { silent: 500, cutOff: 2_000 };
+const CHECK_INTERVAL_MS = 2_000;
 
 const HAS_MAJORITY: RequestMessage = { method: "GET", path: "/health/ready?quorum=true" };
 
@@ -29,18 +26,14 @@ export class WatchStream {
   ending: "timeout" | "failover" | undefined;
   readonly #transport: Transport;
   readonly #patience: number;
-  #idleTimeoutMs: number;
+  #idleTimeoutMs = IDLE_TIMEOUT_MS;
   #pulseMs: number | undefined;
   #suspectTimer: ReturnType<typeof setTimeout> | undefined;
 
-  /** @param options.patience multiplies the time for which a connection may lack pulses */
-  constructor(
-    transport: Transport,
-    { idleTimeoutMs, patience }: { idleTimeoutMs: number; patience: number },
-  ) {
-    this.#patience = patience;
+  /** @param patience multiplies the time for which a connection may lack pulses */
+  constructor(transport: Transport, patience: number) {
     this.#transport = transport;
-    this.#idleTimeoutMs = idleTimeoutMs;
+    this.#patience = patience;
   }
 
   async *events(request: ApiRequest): AsyncGenerator<ServerSentEvent, void> {
@@ -68,10 +61,6 @@ export class WatchStream {
     }
   }
 
-  get #hasOneUrl(): boolean {
-    return this.#transport.urls.length === 1;
-  }
-
   /** Passes the chunks on, and suspects the node whenever the next one is overdue. */
   async *#guard(request: ApiRequest, stream: OpenStream): AsyncGenerator<Uint8Array, void> {
     try {
@@ -80,7 +69,7 @@ export class WatchStream {
         // The time that the consumer spends on a chunk must not count against the node.
         this.#stopSuspecting();
         yield chunk;
-        if (this.#pulseMs !== undefined && !this.#hasOneUrl) {
+        if (this.#pulseMs !== undefined && !this.#transport.nodes.hasOneUrl) {
           this.#suspectAfter(SUSPECT_AFTER_PULSES * this.#pulseMs, stream.endpoint);
         }
       }
@@ -90,12 +79,7 @@ export class WatchStream {
   }
 
   #suspectAfter(delayMs: number, endpoint: Endpoint): void {
-    const suspect = () => {
-      if (this.#suspectTimer === timer) {
-        this.#check(endpoint, "silent");
-        this.#suspectAfter(CHECK_INTERVAL_MS.silent, endpoint);
-      }
-    };
+    const suspect = () => this.#suspectTimer === timer && this.#check(endpoint, LIVENESS);
     // Wait for one more poll of the sockets. If this process was blocked, the pulse is there.
     const timer = setTimeout(() => setImmediate(suspect), delayMs);
     this.#suspectTimer = timer;
@@ -111,24 +95,22 @@ export class WatchStream {
       return;
     }
     this.#pulseMs = pulseMs;
-    const maxMissed = this.#hasOneUrl ? DEAD_AFTER_PULSES_WITH_ONE_URL : DEAD_AFTER_PULSES;
-    this.#idleTimeoutMs = Math.min(pulseMs * maxMissed * this.#patience, IDLE_TIMEOUT_MS);
+    this.#idleTimeoutMs = Math.min(pulseMs * DEAD_AFTER_PULSES * this.#patience, IDLE_TIMEOUT_MS);
 
     // A node that is cut off misses the changes of the majority. The check moves the client to a
     // node that has one, if there is any, and the watch follows at the next pulse.
     // Behind a single URL, it tries other channels, which a proxy may send to other nodes.
     if (isCutOff === true) {
       if (this.#transport.nodes.next({}) === stream.endpoint) {
-        this.#check(stream.endpoint, "cutOff");
+        this.#check(stream.endpoint, HAS_MAJORITY);
       } else {
         this.#abandon(stream);
       }
     }
   }
 
-  #check(suspect: Endpoint, reason: keyof typeof CHECK_INTERVAL_MS): void {
-    if (suspect.takeTurn(`watch: ${reason}`, CHECK_INTERVAL_MS[reason]) === 0) {
-      const message = reason === "cutOff" ? HAS_MAJORITY : undefined;
+  #check(suspect: Endpoint, message: RequestMessage): void {
+    if (suspect.takeTurn(`watch ${message.path}`, CHECK_INTERVAL_MS) === 0) {
       this.#transport.sendStandIn({ suspect, group: "stand-in" }, message);
     }
   }

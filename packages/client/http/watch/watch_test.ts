@@ -8,6 +8,9 @@ import { watchChanges } from "./watch.ts";
 /** Sets the reconnection delay to one millisecond. */
 const FAST_RETRY = "retry: 1\n\n";
 
+/** Promises a pulse every 20 ms, so that a connection without one is dead after 100 ms. */
+const FAST_PULSE = "pulse: 20\n\n";
+
 /** Formats a delete event that uses the key as its id. */
 function deleteEvent(key: string): string {
   return `event: delete\nid: ${key}\ndata: ${JSON.stringify({ key, etag: '"1"' })}\n\n`;
@@ -144,16 +147,35 @@ describe("watchChanges()", () => {
 
   it("fails over when a stream goes idle, and forwards the new node's reset", async () => {
     serveEvents(first, (response) => {
-      response.write(FAST_RETRY + deleteEvent("a"));
+      response.write(FAST_RETRY + FAST_PULSE + deleteEvent("a"));
       first.hang();
     });
     serveEvents(second, (response, lastEventId) => {
       response.write(`event: reset\nid: b\ndata: {"reason":"unknown id ${lastEventId}"}\n\n`);
     });
 
-    const [, reset] = await take(watchChanges(transport, {}, { idleTimeoutMs: 100 }), 2);
+    const [, reset] = await take(watchChanges(transport, {}), 2);
 
     expect(reset).to.deep.equal({ type: "reset", id: "b", reason: "unknown id a" });
+  });
+
+  it("ends a connection without pulses, and waits longer until a slow event gets through", async () => {
+    let connectionCount = 0;
+    for (const node of [first, second]) {
+      serveEvents(node, (response) => {
+        response.write(`id: start\n${FAST_PULSE}`);
+        connectionCount++;
+        if (connectionCount >= 10) {
+          response.write(deleteEvent("never got through"));
+        } else if (connectionCount > 1) {
+          setTimeout(() => response.write(deleteEvent("slow")), 300);
+        }
+      });
+    }
+
+    const [change] = await take(watchChanges(transport, {}), 1);
+
+    expect(change).to.include({ key: "slow" });
   });
 
   it("emits its own reset when it reconnects without an event id", async () => {
