@@ -79,6 +79,26 @@ describe("runUpdate()", () => {
       expect(node.count).to.equal(30 * 25);
     }));
 
+  it("does not take one turn that has met a pause for the duration of the next", () =>
+    inVirtualTime(async () => {
+      void sleep(1_000).then(() => node.work(5_000));
+      const burst = Array.from({ length: 100 }, () => node.update(increment));
+
+      await Promise.all(burst);
+
+      expect(node.count).to.equal(burst.length);
+    }));
+
+  it("retries ever more often as its timeout nears, so that other clients cannot starve it", () =>
+    inVirtualTime(async () => {
+      const startedAt = performance.now();
+      const isBusy = () => performance.now() - startedAt < TIMEOUT_MS / 2;
+
+      await node.update((count) => (isBusy() ? ++node.count : increment(count)));
+
+      expect(node.count).to.be.above(50);
+    }));
+
   it("keeps the node's full rate if updates arrive twice as fast", () =>
     inVirtualTime(async () => {
       const capacityPerSecond = 1000 / (2 * REQUEST_MS);

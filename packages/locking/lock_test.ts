@@ -212,6 +212,39 @@ describe("acquireLock", () => {
     });
   }
 
+  const refuse: Network = () => Promise.reject(new DndError("quorum-unavailable", "No quorum"));
+  for (const [fault, network] of Object.entries({ refused: refuse, lost: hang })) {
+    test(`keeps a long lock if its renewals are ${fault} until 15 s before its end`, async () => {
+      const ttlMs = 3_600_000;
+      // The pauses between the retries are random, so one lock could be lucky.
+      const holders = Array.from({ length: 5 }, () => new ModelClient(new ModelKey()));
+      const locks = await Promise.all(holders.map((holder) => holder.lock({ ttlMs })));
+      holders.forEach((holder) => (holder.network = network));
+      await sleep((ttlMs * 2) / 3 - 15_000);
+
+      holders.forEach((holder) => (holder.network = healthy));
+      await sleep(30_000);
+
+      expect(locks.map(({ signal }) => signal.aborted)).not.to.include(true);
+    });
+  }
+
+  test("keeps a short lock if each request takes a quarter of its TTL", async () => {
+    client.network = (apply) => sleep(250).then(apply);
+    const lock = await client.lock({ ttlMs: 1_000 });
+
+    await sleep(5_000);
+
+    expect(lock.signal.aborted).to.equal(false);
+  });
+
+  test("acquires a lock that is held only briefly without a long pause", async () => {
+    const lock = await rival.lock();
+    void sleep(5).then(lock.release);
+
+    await withTimeout(client.lock(), { timeoutMs: 30 });
+  });
+
   test("frees the lock while a renewal is in flight", async () => {
     const lock = await client.lock();
     client.network = onNext("put", loseResponse);

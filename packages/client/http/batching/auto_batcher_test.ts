@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { json } from "node:stream/consumers";
 import { setImmediate } from "node:timers/promises";
-import { parseDuration, type WireOperation, type WireResult } from "@dnd/api";
+import { DEADLINE_GRACE_MS, parseDuration, type WireOperation, type WireResult } from "@dnd/api";
 import { expect } from "chai";
 import {
   rejectionOf,
@@ -207,6 +207,17 @@ describe("AutoBatcher", () => {
 
     const timeout = /^PUT .*timeout=(\w+)/.exec(node.requests.at(-1) ?? "")?.[1] ?? "";
     expect(parseDuration(timeout)).to.be.below(5000);
+  });
+
+  it("leaves the node of a shared batch the time to report a stalled operation", async () => {
+    const { node, client } = fixture;
+    const calls = Promise.all(["a", "b"].map((key) => client.put(key, 1, { timeoutMs: 2_000 })));
+
+    (await nextBatch(node)).answerAll(WRITTEN);
+    await calls;
+
+    const timeout = /timeout=(\w+)/.exec(node.requests.at(-1) ?? "")?.[1] ?? "";
+    expect(parseDuration(timeout)).to.be.below(2_000 - DEADLINE_GRACE_MS);
   });
 
   it("sends nothing once the client is closed", async () => {

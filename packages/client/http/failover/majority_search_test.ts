@@ -146,6 +146,16 @@ describe("MajoritySearch", () => {
     }
   });
 
+  it("gives the checks time if the degraded answer has used up the patience", async () => {
+    // The hedges are sent within 600 ms, and the checks take 100 ms.
+    const slow: Fault = (serve, request) =>
+      delay(request.ops.length > 0 ? 3_000 : 100)(serve, request);
+    const late: Fault = (serve, request) => sleep(2_000).then(() => cutOff(serve, request));
+    cluster.faults = { a: late, b: slow, c: slow };
+
+    expect(await timedGet()).to.include({ degraded: undefined });
+  });
+
   it("waits for silent nodes only once, and notices their return", async () => {
     cluster.faults = { a: cutOff, b: hang, c: hang };
     expect((await timedGet()).elapsedMs).to.be.within(1_000, 1_050);

@@ -1,5 +1,6 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
+import { sleep } from "@dnd/async";
 import { expect } from "chai";
 import { ScriptedNode } from "../../_test_utils.ts";
 import { type Client, createClient } from "../../create_client.ts";
@@ -52,6 +53,13 @@ describe("The node after ready()", () => {
     await run(client.get("k"));
     setFaults();
   }
+
+  it("answers no administrative call in place of a first node that is busy", async () => {
+    setFaults({ a: (serve, request) => sleep(500).then(() => unready(serve, request)) });
+    await run(client.ready());
+
+    expect(await run(client.readiness())).to.include({ ready: false });
+  });
 
   for (const [name, fault] of Object.entries({ down: crash, silent: hang, unready })) {
     it(`is a ready one while the home is ${name}, and the home later`, async () => {

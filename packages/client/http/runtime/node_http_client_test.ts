@@ -8,6 +8,7 @@ import { sleep } from "@dnd/async";
 import { expect } from "chai";
 import { rejectionOf, useScriptedNode } from "../../_test_utils.ts";
 import { createClient } from "../../create_client.ts";
+import { useVirtualTime } from "../failover/_test_utils.ts";
 import { createNodeHttpClient } from "./node_http_client.ts";
 import { Transport } from "../transport.ts";
 
@@ -191,5 +192,24 @@ describe("The HTTP client on Node.js", () => {
     await fixture.client.put("k", 2);
 
     expect(new Set(sockets).size).to.equal(2);
+  });
+});
+
+describe("A request on Node.js that has much time", () => {
+  const time = useVirtualTime();
+
+  it("gives up a connection that is not established within seconds", async () => {
+    const silent = createServer((socket) => socket.resume()).listen(0, "127.0.0.1");
+    await once(silent, "listening");
+    const url = `https://127.0.0.1:${(silent.address() as AddressInfo).port}/`;
+    const { signal } = new AbortController();
+    const request = { method: "GET", headers: {}, body: undefined, signal };
+    const failure = rejectionOf(createNodeHttpClient({}).request(url, request));
+    await once(silent, "connection");
+
+    time.clock.runAll();
+
+    expect(await failure.finally(() => silent.close())).to.include({ syscall: "connect" });
+    expect(performance.now()).to.be.below(10_000);
   });
 });
