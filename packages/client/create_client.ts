@@ -173,15 +173,11 @@ export async function* downloadSnapshot(
   options: ClientOptions & { timeoutMs: number },
   query: { r?: ConsistencyLevel; partial?: boolean } = {},
 ): AsyncGenerator<Uint8Array, void> {
-  const { timeoutMs } = options;
   const transport = createBareTransport(options);
   const path = withQuery("/snapshot", query);
+  const request = { action: "save a snapshot", method: "GET", path, isWrite: false };
   try {
-    yield* streamBytes(
-      transport,
-      { action: "save a snapshot", method: "GET", path, isWrite: false },
-      timeoutMs,
-    );
+    yield* streamBytes(transport, request);
   } finally {
     transport.close();
   }

@@ -24,6 +24,7 @@ const MAX_LAG_SHARE_OF_TTL = 0.1;
 
 /** The cluster's time, as a client knows it. */
 export class ClusterClock {
+  readonly lanes: Lanes = new Lanes();
   /** Bounds the cluster's time minus the monotonic clock. Undefined while no node sends a time. */
   #offset: TimeBounds | undefined;
   /** Whether the bounds stem from a single round trip, so that another may well narrow them. */
@@ -32,7 +33,6 @@ export class ClusterClock {
   #sampledAtWallTime = 0;
   /** The next timestamp must exceed this one, which is in microseconds. */
   #lastTimestamp = 0;
-  readonly #lanes = new Lanes();
 
   /** Whether the client needs another response before it tags a write. */
   get isStale(): boolean {
@@ -114,12 +114,7 @@ export class ClusterClock {
     if (this.#offset === undefined) {
       return undefined;
     }
-    return this.#lanes.acquire(Math.floor(performance.now() + this.#offset.minMs));
-  }
-
-  /** Records that nothing waits for a request with this tag any more. */
-  release(tag: RepeatTag): void {
-    this.#lanes.release(tag);
+    return this.lanes.acquire(Math.floor(performance.now() + this.#offset.minMs));
   }
 
   #markSampled(): void {

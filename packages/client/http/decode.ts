@@ -1,6 +1,7 @@
 // Converts responses of the HTTP API into the public result types.
 import {
   type BatchResult,
+  BINARY_TYPE,
   type BytesAsText,
   decodeValue,
   type Degradable,
@@ -28,6 +29,8 @@ export type WireWriteResult = Pick<
   WireResult,
   "etag" | "existed" | "acked" | "required" | "replicas" | "degraded"
 >;
+
+type KeyRead = { key: string; raw?: boolean };
 
 const DEGRADED_HEADER_NAME = DEGRADED_HEADER.toLowerCase();
 
@@ -65,39 +68,38 @@ export function foreignResponseError(reason: string, cause?: unknown): DndError 
   return new DndError("invalid-response", message, { cause });
 }
 
-/** Decodes the response to `POST /batch`. */
-export function decodeResults(response: ApiResponse): WireResult[] {
-  return decodeObject<{ results: WireResult[] }>(response, "results").results;
+/** Decodes the response to a batch or a transaction, which has a result for each operation. */
+export function decodeResults(response: ApiResponse, operationCount: number): WireResult[] {
+  const { results } = decodeObject<{ results: WireResult[] }>(response, "results");
+  if (results.length !== operationCount) {
+    throw new DndError("invalid-response", "Invalid response: it lacks some results");
+  }
+  return results;
 }
 
 /** Decodes the response to `GET /kv/{key}`, which carries the metadata in headers. */
-export function decodeEntry<T>(
-  { headers, body }: ApiResponse,
-  { key, raw = false }: { key: string; raw?: boolean },
-): ItemWithValue<T> {
-  const version = readEtag(headers.get("etag"));
-  const contentType = headers.get("content-type") ?? "application/octet-stream";
-  return markIf<ItemWithValue<T>>(isDegraded({ headers }), {
-    key,
-    version,
-    contentType,
-    size: body.length,
-    modifiedAt: Math.floor(versionTime(version)),
-    value: (raw ? body : decodeValue(body, contentType)) as T,
-    ...decodeExpiry(headers.get("dnd-expires") ?? undefined),
+export function decodeEntry<T>(response: ApiResponse, read: KeyRead): ItemWithValue<T> {
+  const { headers, body } = response;
+  return toEntry(body, read, {
+    etag: headers.get("etag") ?? undefined,
+    contentType: headers.get("content-type") ?? undefined,
+    expires: headers.get("dnd-expires") ?? undefined,
+    degraded: isDegraded(response) || undefined,
   });
 }
 
 /** Decodes the result of a `get` with `raw`, to the same item as {@linkcode decodeEntry}. */
-export function decodeRawResult<T>(
-  result: WireResult,
-  { key, raw = false }: { key: string; raw?: boolean },
-): ItemWithValue<T> {
-  const { etag, contentType = "application/octet-stream", expires } = result;
-  const version = readEtag(etag);
-  const bytes = textToBytes({ encoding: "base64", value: String(result.value) });
+export function decodeRawResult<T>(result: WireResult, read: KeyRead): ItemWithValue<T> {
+  return toEntry(textToBytes({ encoding: "base64", value: String(result.value) }), read, result);
+}
 
-  return markIf<ItemWithValue<T>>(result.degraded, {
+function toEntry<T>(
+  bytes: Uint8Array<ArrayBuffer>,
+  { key, raw }: KeyRead,
+  { etag, contentType = BINARY_TYPE, expires, degraded }: Partial<WireResult>,
+): ItemWithValue<T> {
+  const version = readEtag(etag);
+  return markIf<ItemWithValue<T>>(degraded, {
     key,
     version,
     contentType,

@@ -120,10 +120,7 @@ async function sendAsBatch(
     throw error;
   }
 
-  const results = decodeResults(response);
-  if (results.length !== calls.length) {
-    throw new DndError("invalid-response", "Invalid response: the batch lacks some results");
-  }
+  const results = decodeResults(response, calls.length);
   request.onBatchResponse?.(undefined);
   // The results of one batch can differ in whether they are degraded.
   send.isDegraded = false;

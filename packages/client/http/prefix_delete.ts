@@ -90,11 +90,11 @@ export async function deletePrefix(
 /** Sends one request, reports its progress, and returns its last line. */
 async function follow(
   transport: Transport,
-  request: ApiRequest & { timeoutMs: number },
+  request: ApiRequest,
   { bulkWrite, onProgress }: { bulkWrite: BulkWrite; onProgress: (deleted: number) => void },
 ): Promise<WireDeleteProgress> {
   const stream = await openStream(transport, request);
-  const chunks = readStream(transport, request, stream, () => request.timeoutMs);
+  const chunks = readStream(transport, request, stream);
   let last: WireDeleteProgress | undefined;
 
   try {

@@ -11,15 +11,13 @@ export interface OpenStream extends Pick<Send, "deadline" | "endpoint"> {
 
 /**
  * Sends a request and yields the response as it arrives. The request's timeout covers the response
- * headers, and `idleTimeoutMs` covers each wait for more of the body. An interrupted body is not
- * retried.
+ * headers, and then each wait for more of the body. An interrupted body is not retried.
  */
 export async function* streamBytes(
   transport: Transport,
   request: ApiRequest,
-  idleTimeoutMs: number,
 ): AsyncGenerator<Uint8Array, void> {
-  yield* readStream(transport, request, await openStream(transport, request), () => idleTimeoutMs);
+  yield* readStream(transport, request, await openStream(transport, request));
 }
 
 /** The first half of {@linkcode streamBytes}. */
@@ -34,7 +32,7 @@ export async function* readStream(
   transport: Transport,
   request: ApiRequest,
   { deadline, endpoint, chunks }: OpenStream,
-  idleTimeoutMs: () => number,
+  idleTimeoutMs: () => number = () => request.timeoutMs ?? transport.defaultTimeoutMs,
 ): AsyncGenerator<Uint8Array, void> {
   deadline.abortWith(request.signal);
   deadline.abortWith(transport.closing);

@@ -147,10 +147,7 @@ async function transmit(
   };
 
   const response = await transport.exchange(message, send);
-  const results = decodeResults(response);
-  if (results.length !== operations.length) {
-    throw new DndError("invalid-response", "Invalid response: the transaction lacks some results");
-  }
+  const results = decodeResults(response, operations.length);
 
   // A delete of an absent key may have changed nothing, and then it leaves no receipt.
   const isUnchanged = operations.every(

@@ -55,7 +55,7 @@ export async function* exportEntries(
   const verifier = new ExportVerifier();
   let hasTrailer = false;
 
-  const chunks = toText(streamBytes(transport, request, timeoutMs));
+  const chunks = toText(streamBytes(transport, request));
   for await (const line of splitLines(chunks)) {
     let entry: ExportLine | undefined;
     try {

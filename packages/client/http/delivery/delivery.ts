@@ -374,7 +374,7 @@ export class Delivery<C extends Call> implements Carrier {
       const reason = hasTimedOut ? TIMED_OUT : NOT_NEEDED;
       this.#open.forEach(({ deadline }) => deadline.abort(reason));
       // Release no tag before all calls have ended. A node skips the calls after a refused one.
-      this.#plan.calls.forEach(({ tag }) => tag && this.#context.clock.release(tag));
+      this.#plan.calls.forEach(({ tag }) => tag && this.#context.clock.lanes.release(tag));
       this.#onEnd();
     }
     return this.#state === "ended";

@@ -40,7 +40,7 @@ export function leaveLosers(
 
   // If several replicas refuse calls, routing around them would add to their load, and could
   // sustain an overload after its cause has gone.
-  const isOneOfSeveral = isRouted && (failures.length > 1 || nodes.hasLeftAny);
+  const isOneOfSeveral = isRouted && (failures.length > 1 || nodes.ejections.size > 0);
   const failed = failures.filter(({ error }) => !isOneOfSeveral || error.status === 0);
 
   nodes.recordWin(winner.endpoint, [

@@ -111,6 +111,7 @@ export class Ejections {
     }
   }
 
+  /** Whether a node is ready, with or without a majority. */
   async isServing(endpoint: Endpoint): Promise<boolean> {
     return (await this.#check(endpoint.url + READINESS_PATH, endpoint)) === "ready";
   }

@@ -57,8 +57,9 @@ export class MajoritySearch {
       return this.#checkChannels(options, Math.min(PATIENCE_MS, remainingMs / 2), narrow);
     }
 
+    const { ejections } = this.#nodes;
     for (const endpoint of this.#nodes.othersThan(this.origin)) {
-      void this.#nodes.isServing(endpoint).then((is) => is && this.#servingUrls.add(endpoint.url));
+      void ejections.isServing(endpoint).then((is) => is && this.#servingUrls.add(endpoint.url));
     }
     const patienceMs = Math.max(sentAt + PATIENCE_MS - performance.now(), MIN_CHECK_MS);
     this.#after(Math.min(patienceMs, remainingMs / 2), narrow);
@@ -75,7 +76,7 @@ export class MajoritySearch {
     this.#after(waitMs / 2, () => {
       let hasPassed = false;
       for (const endpoint of options.pending()) {
-        void this.#nodes.isServing(endpoint).then((isServing) => (hasPassed ||= isServing));
+        void this.#nodes.ejections.isServing(endpoint).then((is) => (hasPassed ||= is));
       }
       this.#after(waitMs / 2, () =>
         hasPassed ? this.#checkChannels(options, PATIENCE_MS, onSilence) : onSilence(),

@@ -96,10 +96,10 @@ interface Choice {
 /** Fails over from a client's nodes, and returns to them once they have recovered. */
 export class NodeSelector {
   readonly outages: Outages = new Outages();
+  readonly ejections: Ejections;
   /** The home, followed by the other nodes in the order of failover. */
   readonly #endpoints: Endpoint[];
   readonly #partitions: PartitionMap | undefined;
-  readonly #ejections: Ejections;
   readonly #listeners: (() => void)[] = [];
   /** How often each key was reported, and when last, by the monotonic clock. Oldest first. */
   readonly #contention = new Map<string, { count: number; reportedAt: number }>();
@@ -109,7 +109,7 @@ export class NodeSelector {
   constructor(urls: readonly string[], { get, closing }: { get: Get; closing: AbortSignal }) {
     this.#endpoints = [...new Set(urls)].map((url) => new Endpoint(url));
     this.#partitions = urls.length > 1 ? new PartitionMap(urls, get, closing) : undefined;
-    this.#ejections = new Ejections(get, closing, () => this.#notify());
+    this.ejections = new Ejections(get, closing, () => this.#notify());
   }
 
   get hasOneUrl(): boolean {
@@ -118,21 +118,12 @@ export class NodeSelector {
 
   /** Whether a node is silent during an outage. Its checks notice when it answers again. */
   isLostInOutage(url: string): boolean {
-    return this.outages.ageMs < IDLE_MS && this.#ejections.of(url)?.isSilent === true;
+    return this.outages.ageMs < IDLE_MS && this.ejections.of(url)?.isSilent === true;
   }
 
   /** Returns the nodes at the other URLs. */
   othersThan({ url }: Endpoint): Endpoint[] {
     return this.#endpoints.filter((endpoint) => endpoint.url !== url);
-  }
-
-  /** Whether a node is ready, with or without a majority. */
-  isServing(endpoint: Endpoint): Promise<boolean> {
-    return this.#ejections.isServing(endpoint);
-  }
-
-  get hasLeftAny(): boolean {
-    return this.#ejections.size > 0;
   }
 
   /** Calls the listener whenever the client has left a node, or returned to one. */
@@ -236,12 +227,12 @@ export class NodeSelector {
   recordWin(winner: Endpoint, losers: readonly Loser[]): void {
     const others = losers.filter(({ endpoint }) => endpoint !== winner);
     for (const { endpoint, isSilent } of others) {
-      this.#ejections.readmit(winner.url);
+      this.ejections.readmit(winner.url);
       if (endpoint.url === winner.url) {
         this.#endpoints[0] = winner;
         winner.needsNewConnection = false;
       } else {
-        this.#ejections.eject(endpoint.url, { isSilent });
+        this.ejections.eject(endpoint.url, { isSilent });
       }
     }
 
@@ -253,7 +244,7 @@ export class NodeSelector {
     if (others.length > 0) {
       this.#notify();
     }
-    this.#ejections.keepChecking();
+    this.ejections.keepChecking();
   }
 
   #bestOf(endpoints: readonly Endpoint[], routing: Routing | undefined): Endpoint | undefined {
@@ -272,7 +263,7 @@ export class NodeSelector {
   }
 
   #rankOf(url: string, partition?: number): number {
-    const ejection = this.#ejections.of(url);
+    const ejection = this.ejections.of(url);
     if (ejection !== undefined) {
       return ejection.isSilent ? RANKS.silent : RANKS.ejected;
     }
