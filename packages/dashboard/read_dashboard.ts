@@ -19,8 +19,7 @@ export interface Dashboard {
   files: ReadonlyMap<string, WebFile>;
 }
 
-/** Where the build writes the output of `bundle.mjs`. */
-/** Tests load this module's source, which is outside `dist`. */
+/** Where the build writes the output of `bundle.mjs`. Tests load this source, outside `dist`. */
 const BUNDLE_PATH = import.meta.url.endsWith(".ts") ? "dist/bundle/" : "bundle/";
 const BUNDLE_URL = new URL(BUNDLE_PATH, import.meta.url);
 

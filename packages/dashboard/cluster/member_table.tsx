@@ -23,19 +23,22 @@ const COLUMNS = {
   clockSkew: { title: "Clock skew", class: "number" },
 } satisfies Record<string, Column>;
 
-export interface MemberTableViewProps {
+/** What the member table and the ring chart share. */
+export interface MemberViewProps {
   members: readonly Member[];
   ring: Ring | undefined;
   sources: readonly Freshness[];
-  /** The time on the connected node. */
-  now: number;
-  /** The id of the member that is hovered or focused, here or in the ring chart. */
+  /** The id of the member that is hovered or focused in either of them. */
   highlightedId: string | undefined;
   onHighlight: (memberId: string | undefined) => void;
 }
 
-/** Lists the members with their addresses, state and load. Unhealthy members come first. */
-export function MemberTableView(props: MemberTableViewProps): JSX.Element {
+/**
+ * Lists the members with their addresses, state and load. Unhealthy members come first.
+ *
+ * @param props.now the time on the connected node
+ */
+export function MemberTableView(props: MemberViewProps & { now: number }): JSX.Element {
   const { members, ring, sources, now, highlightedId, onHighlight } = props;
   const statsById = new Map(ring?.members.map((stats) => [stats.id, stats]));
   const rank = (member: Member) => Number(isHealthy(member, statsById.get(member.id)));

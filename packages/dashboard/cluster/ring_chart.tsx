@@ -1,27 +1,18 @@
-import type { Member, Ring, RingMember } from "@dnd/client";
+import type { Ring, RingMember } from "@dnd/client";
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import { formatCount, formatEstimate, formatRange, formatReplicas } from "../shared/format.ts";
 import { colorOf } from "../shared/member_colors.ts";
 import { Panel } from "../shared/panel.tsx";
-import type { Freshness } from "../shared/polling.ts";
 import { isBehind, isResponding, liveReplicasPerKey } from "./cluster_stats.ts";
 import { estimateKeyCount } from "./key_count.ts";
+import type { MemberViewProps } from "./member_table.tsx";
 import { CENTER, layOutRing, VIEW_SIZE } from "./ring_layout.ts";
 
 const CAPTION_OFFSET = 23;
 
-export interface RingChartProps {
-  members: readonly Member[];
-  ring: Ring;
-  sources: readonly Freshness[];
-  /** The id of the member that is hovered or focused, here or in the member table. */
-  highlightedId: string | undefined;
-  onHighlight: (memberId: string | undefined) => void;
-}
-
 /** Shows which members each partition is assigned to, with one concentric ring per replica. */
-export function RingChart(props: RingChartProps): JSX.Element {
+export function RingChart(props: MemberViewProps & { ring: Ring }): JSX.Element {
   const { members, ring, sources, highlightedId, onHighlight } = props;
   const pathsByMember = useMemo(() => layOutRing(ring), [ring]);
   const keyCount = formatKeyCount(ring);

@@ -23,9 +23,7 @@ const displayIndexes = new Map<string, number>();
 /** Assigns the next free colors to the members that have none yet, in the given order. */
 export function assignColors(members: readonly Member[]): void {
   for (const { id } of members) {
-    if (!displayIndexes.has(id)) {
-      displayIndexes.set(id, displayIndexes.size);
-    }
+    displayIndexes.getOrInsert(id, displayIndexes.size);
   }
 }
 

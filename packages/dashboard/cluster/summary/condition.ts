@@ -38,3 +38,9 @@ export function whenReported(
     return reporters.length === 0 ? undefined : describe(formatNames(reporters), state);
   };
 }
+
+/** Creates the check for an issue that makes the headline only while the cluster is healthy. */
+export function whenHealthyBut(code: IssueCode, condition: Condition): Check {
+  return ({ ring }) =>
+    ring.health === "healthy" && reportersOf(ring, code).length > 0 ? condition : undefined;
+}

@@ -3,7 +3,13 @@
 import { formatNames } from "../../shared/format.ts";
 import { isResponding, reportersOf } from "../cluster_stats.ts";
 import { doctorCommand } from "./commands.ts";
-import { type Check, type ClusterState, type Condition, whenReported } from "./condition.ts";
+import {
+  type Check,
+  type ClusterState,
+  type Condition,
+  whenHealthyBut,
+  whenReported,
+} from "./condition.ts";
 import { describeNextStep, describeRemedy, describeSince, describeStates } from "./outage.ts";
 
 /** The failure detector takes a member with another key for dead, but a restart would not help. */
@@ -37,19 +43,13 @@ export const checkBuilds: Check = whenReported("incompatible-build", () => ({
   remedy: "Stop all nodes, and start them with the same release of dnd.",
 }));
 
-export function checkDataLoss({ ring }: ClusterState): Condition | undefined {
-  // The report lasts until it is dismissed, and must not hide the cause of a later outage.
-  if (ring.health !== "healthy" || reportersOf(ring, "data-loss").length === 0) {
-    return undefined;
-  }
-
-  return {
-    severity: "error",
-    headline: "it may have lost data",
-    effect: "Some partitions lost every in-sync replica, so keys may be missing or outdated.",
-    remedy: "Check the data or import a backup. The issues below say how to dismiss this report.",
-  };
-}
+/** The report lasts until it is dismissed, and must not hide the cause of a later outage. */
+export const checkDataLoss: Check = whenHealthyBut("data-loss", {
+  severity: "error",
+  headline: "it may have lost data",
+  effect: "Some partitions lost every in-sync replica, so keys may be missing or outdated.",
+  remedy: "Check the data or import a backup. The issues below say how to dismiss this report.",
+});
 
 /** A member whose name does not resolve looks dead too. */
 export const checkLookups: Check = whenReported("dns-failing", (names) => ({

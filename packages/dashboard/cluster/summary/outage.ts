@@ -26,12 +26,15 @@ export interface Outage {
 
 /** Names the members by state, as in `a and b are dead, c is stopped`. */
 export function describeStates(down: readonly Member[]): string {
-  const states = [...new Set(down.map(({ state }) => state))];
-  const clauses = states.map((state) => {
-    const members = down.filter((member) => member.state === state);
-    return `${formatNames(members)} ${members.length === 1 ? "is" : "are"} ${state}`;
-  });
+  const byState = Map.groupBy(down, ({ state }) => state);
+  const clauses = Array.from(byState, ([state, members]) => describeState(members, state));
   return clauses.join(", ");
+}
+
+/** Says `a is leaving` or `a and b are leaving`. Returns undefined if there is no member. */
+export function describeState(members: readonly Named[], state: string): string | undefined {
+  const verb = members.length === 1 ? "is" : "are";
+  return members.length === 0 ? undefined : `${formatNames(members)} ${verb} ${state}`;
 }
 
 /** Says since when each member has been in its state, one per line. */

@@ -2,16 +2,16 @@
 // operator. Each returns the condition that it has found, or undefined.
 import type { IssueCode } from "@dnd/api";
 import { describeDuration, formatNames } from "../../shared/format.ts";
-import {
-  groupIssues,
-  hasClockSkew,
-  isBehind,
-  isCatchingUp,
-  reportersOf,
-} from "../cluster_stats.ts";
+import { groupIssues, hasClockSkew, isBehind, isCatchingUp } from "../cluster_stats.ts";
 import { forgetArgument, joinCommand } from "./commands.ts";
-import { type Check, type ClusterState, type Condition, whenReported } from "./condition.ts";
-import { describeSuccession } from "./outage.ts";
+import {
+  type Check,
+  type ClusterState,
+  type Condition,
+  whenHealthyBut,
+  whenReported,
+} from "./condition.ts";
+import { describeState, describeSuccession } from "./outage.ts";
 
 /** Advice on the layout of the cluster, which delays no transfer. */
 const LAYOUT_ISSUES: readonly IssueCode[] = ["shared-host", "uneven-groups"];
@@ -90,8 +90,8 @@ export function checkRebalancing({ cluster, ring }: ClusterState): Condition | u
   }
 
   const headline =
-    describeActivity(leaving, "leaving") ??
-    describeActivity(behind, "catching up") ??
+    describeState(leaving, "leaving") ??
+    describeState(behind, "catching up") ??
     "it is rebalancing";
   const repairing = behind.filter((member) => !isCatchingUp(member));
   const effect =
@@ -111,38 +111,18 @@ export function checkRebalancing({ cluster, ring }: ClusterState): Condition | u
   return { severity: "ok", headline, effect, remedy: `${remedy} It finishes by itself.` };
 }
 
-function describeActivity(
-  members: readonly { name: string }[],
-  activity: string,
-): string | undefined {
-  const verb = members.length === 1 ? "is" : "are";
-  return members.length === 0 ? undefined : `${formatNames(members)} ${verb} ${activity}`;
-}
+/** The headline of an unhealthy cluster reads as its cause, which a shared host is not. */
+export const checkSharedHosts: Check = whenHealthyBut("shared-host", {
+  severity: "warning",
+  headline: "some partitions have a majority of their replicas on one host",
+  effect:
+    "If that host fails, they have no majority. Losing its disks can lose acknowledged writes.",
+  remedy: "Spread the replicas over the hosts, as the issues below describe.",
+});
 
-export function checkSharedHosts({ ring }: ClusterState): Condition | undefined {
-  // The headline of an unhealthy cluster reads as its cause, which a shared host is not.
-  if (ring.health !== "healthy" || reportersOf(ring, "shared-host").length === 0) {
-    return undefined;
-  }
-
-  return {
-    severity: "warning",
-    headline: "some partitions have a majority of their replicas on one host",
-    effect:
-      "If that host fails, they have no majority. Losing its disks can lose acknowledged writes.",
-    remedy: "Spread the replicas over the hosts, as the issues below describe.",
-  };
-}
-
-export function checkGroups({ ring }: ClusterState): Condition | undefined {
-  if (ring.health !== "healthy" || reportersOf(ring, "uneven-groups").length === 0) {
-    return undefined;
-  }
-
-  return {
-    severity: "warning",
-    headline: "its replica groups are uneven",
-    effect: "Some members may get more than their share of the data and the load.",
-    remedy: "Correct what the issues below describe, restarting one node at a time.",
-  };
-}
+export const checkGroups: Check = whenHealthyBut("uneven-groups", {
+  severity: "warning",
+  headline: "its replica groups are uneven",
+  effect: "Some members may get more than their share of the data and the load.",
+  remedy: "Correct what the issues below describe, restarting one node at a time.",
+});
