@@ -112,6 +112,20 @@ describe("syncWithPeer", () => {
     expect(requestedBuckets()).to.deep.equal([]);
   });
 
+  it("gives a write in flight a few milliseconds to arrive", async () => {
+    await fillBoth(5_000);
+    const inFlight = await remote.map.set("user/1", "new");
+    cluster.network.intercept = () => {
+      const isFirstBucketComparison = cluster.network.rpcs.length === 2;
+      if (isFirstBucketComparison) {
+        void sleep(10).then(() => local.map.merge([inFlight]));
+      }
+    };
+
+    await sync();
+    expect(requestedBuckets()).to.deep.equal([]);
+  });
+
   it("shares the scans of a large store with a concurrent session", async () => {
     await fillBoth(5_000);
     const missed = Array.from({ length: 200 }, (_, index) => `user/${index}`);

@@ -6,6 +6,7 @@ import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import { StaticCluster, type TestNode, textEntry, textOf, until } from "../_test_utils.ts";
 import { promiseKey } from "../paxos/registers.ts";
+import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 
 describe("ChangeFeed", () => {
   let cluster: StaticCluster;
@@ -149,6 +150,22 @@ describe("ChangeFeed", () => {
 
     expect(await change).to.have.nested.property("[0][0].type", ChangeType.expire);
     expect(changedKeys).to.deep.equal(["short"]);
+  });
+
+  it("reports only the recent expirations of a replica that is not in sync", async () => {
+    await watcher.changeFeed.subscribe();
+    await sleep(30_000);
+    await peer.placement.markOutOfSync(ALL_PARTITIONS);
+    const now = peer.map.clock.now();
+    const { version } = createEntry({ key: "old" }, now - 25_000);
+    await peer.map.merge([
+      { key: "old", version, expiresAt: now - 20_000 },
+      { key: "recent", version, expiresAt: now - 1_000 },
+    ]);
+
+    const request = { epoch: "", afterSequence: 0, subscribedMs: Number.MAX_SAFE_INTEGER };
+    const { changes } = await peer.changeFeed.handlePoll(request);
+    expect(changes.map(({ key }) => key)).to.deep.equal(["recent"]);
   });
 
   it("fetches a changed entry from a peer if the local replica lacks it", async () => {

@@ -1,4 +1,7 @@
 import assert from "node:assert";
+import { mock } from "node:test";
+import { performance } from "@dnd/async";
+import { HOUR_MS } from "@dnd/store/replica";
 import { expect } from "chai";
 import { StaticCluster } from "../_test_utils.ts";
 import { Heartbeats } from "../heartbeat/heartbeats.ts";
@@ -29,6 +32,28 @@ describe("A repair pass", () => {
     horizon.membersChanged();
 
     expect(pass.findObstacle(Infinity)).to.deep.equal({ kind: "peer", peerId: "node2" });
+  });
+
+  it("is reported as holding an old horizon only once it is slow", async () => {
+    await using cluster = await StaticCluster.create(2);
+    const node = cluster.node(0);
+    const heartbeats = new Heartbeats(node, node.hintDelivery);
+    function atOffset<T>(offsetMs: number, run: () => T): T {
+      const now = performance.now() + offsetMs;
+      mock.method(performance, "now", () => now);
+      try {
+        return run();
+      } finally {
+        mock.reset();
+      }
+    }
+
+    const horizon = atOffset(-7 * HOUR_MS, () => new PurgeHorizon(node, heartbeats, {}));
+    await horizon.update(0);
+    const holders = () => horizon.issues.map(({ member }) => member);
+
+    expect(atOffset(60_000, holders)).to.deep.equal([]);
+    expect(atOffset(HOUR_MS, holders)).to.deep.equal(["node1"]);
   });
 
   it("keeps what it has reconciled with a member that is only down", async () => {

@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { mock } from "node:test";
 import { DndError } from "@dnd/api";
-import { sleep } from "@dnd/async";
+import { performance, sleep } from "@dnd/async";
 import { Keyring } from "@dnd/protocol";
 import { expect } from "chai";
 import { blackhole, until } from "../_test_utils.ts";
@@ -75,6 +76,7 @@ for (const [mode, psks] of Object.entries({ "with keys": keys, "without keys @sl
     }
 
     afterEach(async () => {
+      mock.reset();
       client.close();
       proxy.close();
       await server.close();
@@ -89,7 +91,11 @@ for (const [mode, psks] of Object.entries({ "with keys": keys, "without keys @sl
         () => controller.abort(new DndError("timeout", "Silent")),
         timeoutMs,
       );
-      const options = { signal: controller.signal, onProgress: () => void timer.refresh() };
+      const onProgress = () => {
+        timer.refresh();
+        request.onProgress?.();
+      };
+      const options = { signal: controller.signal, onProgress };
       return client
         .send(peer, { name: "Paxos", body: Buffer.of(), ...request, ...options })
         .finally(() => clearTimeout(timer));
@@ -108,6 +114,22 @@ for (const [mode, psks] of Object.entries({ "with keys": keys, "without keys @sl
       await send();
       expect(proxy.connectionCount).to.equal(1);
     });
+
+    for (const [behavior, handshakeMs, progressCount] of [
+      ["restarts a call's timeout after a slow handshake", 1_500, 1],
+      ["reports no progress for a quick handshake", 100, 0],
+    ] as const) {
+      it(behavior, async () => {
+        await start();
+        let now = performance.now();
+        mock.method(performance, "now", () => now);
+        proxy.server.once("connection", () => (now += handshakeMs));
+        const onProgress = mock.fn();
+
+        await send({ onProgress });
+        expect(onProgress.mock.callCount()).to.equal(progressCount);
+      });
+    }
 
     it("times out a transfer that stops @slow", async () => {
       await start();

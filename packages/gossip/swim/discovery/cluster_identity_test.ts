@@ -321,6 +321,29 @@ describe("Two clusters with the same name", () => {
     });
   }
 
+  for (const [outcome, dataAgeMs, clusterCount] of [
+    ["merge", 5_000, 1],
+    ["stay apart", 20_000, 2],
+  ] as const) {
+    it(`${outcome} when one is a single node at a lost seed's address, with data ${dataAgeMs} ms old`, () => {
+      const simulation = createSimulation();
+      const topology = TOPOLOGIES["the first node as the seed of the others"];
+      const [seed, ...ours] = startCluster(simulation, topology);
+      seed.kill();
+      simulation.isolate(ours);
+
+      const single = addServerNode(simulation, { start: false });
+      simulation.move(single, seed.address);
+      single.start();
+      single.markEstablished();
+      simulation.run(dataAgeMs);
+      simulation.heal();
+      simulation.run(30_000);
+
+      expect(clusterIdsOf([single, ...ours])).to.have.length(clusterCount);
+    });
+  }
+
   it("stay apart when one is a single node that has just stored data", () => {
     const simulation = createSimulation();
     const [node] = startCluster(simulation, TOPOLOGIES["the same two seeds"]);
