@@ -56,7 +56,7 @@ export class RegisterSweeper {
   async #sweep(signal: AbortSignal): Promise<void> {
     const { map, pacer, tasks, events, quarantine } = this.#context;
     const slots = new Semaphore(CONCURRENCY);
-    const task = tasks.start("sweep", map.recordCount - map.size - map.tombstoneCount);
+    using task = tasks.start("sweep", map.recordCount - map.size - map.tombstoneCount);
     const throttle = new Throttle(pacer, {
       total: task.total,
       withinMs: SWEEP_TIME_MS,
@@ -97,8 +97,6 @@ export class RegisterSweeper {
       if (!signal.aborted) {
         events.emit("syncFailure", { error: error as Error });
       }
-    } finally {
-      task.end();
     }
   }
 

@@ -39,7 +39,7 @@ export class Purger {
   async #run(signal: AbortSignal): Promise<void> {
     const { placement, tasks, events } = this.#context;
     const { states } = placement;
-    const task = tasks.start("purge", 0);
+    using task = tasks.start("purge", 0);
 
     try {
       while (states.purging[0] !== undefined) {
@@ -55,7 +55,6 @@ export class Purger {
         events.emit("syncFailure", { error: error as Error });
       }
     } finally {
-      task.end();
       this.#running = undefined;
     }
   }

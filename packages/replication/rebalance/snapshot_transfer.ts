@@ -147,29 +147,25 @@ export class SnapshotTransfer {
     const unwantedRecords = recordCount * (1 - this.#partitions.length / partitionCount);
     // Count each record twice in the task's total, because the row check reads two rows for most.
     const total = 2 * recordCount + Math.round(unwantedRecords) + map.recordCount;
-    const task = tasks.start("install", total);
+    using task = tasks.start("install", total);
     const onProgress = (count: number) => {
       task.advance(count);
       this.#revalidate();
     };
 
-    try {
-      // Prepare the snapshot again if a partition was dropped in the meantime. The loop ends,
-      // because the list only shrinks, and `#revalidate` throws once it is too short.
-      while (true) {
-        this.#revalidate();
-        const prepared = new Set(this.#partitions);
-        await snapshot.prepare(prepared, onProgress);
+    // Prepare the snapshot again if a partition was dropped in the meantime. The loop ends,
+    // because the list only shrinks, and `#revalidate` throws once it is too short.
+    while (true) {
+      this.#revalidate();
+      const prepared = new Set(this.#partitions);
+      await snapshot.prepare(prepared, onProgress);
 
-        const result = await options.betweenCycles(() =>
-          this.#tryInstall(snapshot, prepared, options),
-        );
-        if (result !== undefined) {
-          return result;
-        }
+      const result = await options.betweenCycles(() =>
+        this.#tryInstall(snapshot, prepared, options),
+      );
+      if (result !== undefined) {
+        return result;
       }
-    } finally {
-      task.end();
     }
   }
 

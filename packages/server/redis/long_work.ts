@@ -49,22 +49,18 @@ export class LongWork {
   ): AsyncGenerator<string[], void> {
     const { tasks, replicator } = this.#core;
     const query = { prefix, substring, position: 0, count: PAGE_KEYS };
-    const task = tasks.start("scan", PARTITION_COUNT);
+    using task = tasks.start("scan", PARTITION_COUNT);
 
-    try {
-      while (true) {
-        const { keys, next } = await this.#readPage(clientSignal, (request) =>
-          replicator.coordinator.scan(query, { r: this.#level, request }),
-        );
-        yield keys;
-        if (next === undefined) {
-          return;
-        }
-        query.position = next;
-        task.advance(partitionAt(next) - task.done);
+    while (true) {
+      const { keys, next } = await this.#readPage(clientSignal, (request) =>
+        replicator.coordinator.scan(query, { r: this.#level, request }),
+      );
+      yield keys;
+      if (next === undefined) {
+        return;
       }
-    } finally {
-      task.end();
+      query.position = next;
+      task.advance(partitionAt(next) - task.done);
     }
   }
 

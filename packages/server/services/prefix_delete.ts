@@ -100,40 +100,36 @@ export async function* deletePages(
   prefix: string,
   { kind, except, beforePage, onDeleted, bulkWrite, ...options }: PageOptions,
 ): AsyncGenerator<number, void> {
-  const task = core.tasks.start(kind, 0);
+  using task = core.tasks.start(kind, 0);
   let deletedCount = 0;
   const countDeleted = (count: number) => {
     deletedCount += count;
     onDeleted(count);
   };
 
-  try {
-    for await (const keys of readAhead(listKeys(core, prefix, task, options), core.tasks)) {
-      const deletes = keys
-        .filter((key) => except?.has(key) !== true)
-        .map((key): Operation => ({ op: "delete", key }));
-      if (deletes.length === 0) {
-        continue;
-      }
-
-      beforePage?.();
-      const countBefore = deletedCount;
-      const results = await runBulkBatch(core, deletes, { ...options, onDeleted: countDeleted });
-      const errors = results.map(({ error }) => error);
-      bulkWrite?.record(errors);
-      task.advance(keys.length);
-
-      const failures = errors.filter((error) => error !== undefined);
-      const failure = failures.find(({ outcome }) => outcome !== "not-applied") ?? failures[0];
-      if (failure === undefined || deletedCount > countBefore) {
-        yield deletedCount;
-      }
-      if (failure !== undefined) {
-        throw failure;
-      }
+  for await (const keys of readAhead(listKeys(core, prefix, task, options), core.tasks)) {
+    const deletes = keys
+      .filter((key) => except?.has(key) !== true)
+      .map((key): Operation => ({ op: "delete", key }));
+    if (deletes.length === 0) {
+      continue;
     }
-  } finally {
-    task.end();
+
+    beforePage?.();
+    const countBefore = deletedCount;
+    const results = await runBulkBatch(core, deletes, { ...options, onDeleted: countDeleted });
+    const errors = results.map(({ error }) => error);
+    bulkWrite?.record(errors);
+    task.advance(keys.length);
+
+    const failures = errors.filter((error) => error !== undefined);
+    const failure = failures.find(({ outcome }) => outcome !== "not-applied") ?? failures[0];
+    if (failure === undefined || deletedCount > countBefore) {
+      yield deletedCount;
+    }
+    if (failure !== undefined) {
+      throw failure;
+    }
   }
 }
 

@@ -75,12 +75,8 @@ export async function count(
   request: CountRequest,
   coordinate: Coordinate,
 ): Promise<KeyCount> {
-  const task = context.tasks.start("count", request.partitions?.size ?? PARTITION_COUNT);
-  try {
-    return await new Count(context, request, task).run(coordinate);
-  } finally {
-    task.end();
-  }
+  using task = context.tasks.start("count", request.partitions?.size ?? PARTITION_COUNT);
+  return await new Count(context, request, task).run(coordinate);
 }
 
 class Count {

@@ -63,7 +63,7 @@ export async function* exportLines(
   await requireCluster(core, requestFor(options));
   const { signal = new AbortController().signal } = options;
   using journal = needsQuorum(r) ? core.replicator.exportJournal({ prefix, signal }) : undefined;
-  const task = core.tasks.start("export", 0);
+  using task = core.tasks.start("export", 0);
 
   try {
     await journal?.follow();
@@ -92,8 +92,6 @@ export async function* exportLines(
       throw new DndError("quorum-unavailable", message, { cause });
     }
     throw cause;
-  } finally {
-    task.end();
   }
 }
 
@@ -154,7 +152,7 @@ export async function importLines(
   let batchCharacters = 0;
   let batchLines = 0;
   // The length of a stream is unknown, so the task has no total.
-  const task = core.tasks.start("import", 0);
+  using task = core.tasks.start("import", 0);
 
   const recordFailure = (lineNumber: number, { code, message, outcome }: DndError) => {
     batchFailures.push({ line: lineNumber, code, detail: message, outcome });
@@ -231,8 +229,6 @@ export async function importLines(
     return result;
   } catch (error) {
     throw withImportProgress(error, result);
-  } finally {
-    task.end();
   }
 }
 
