@@ -9,7 +9,7 @@ const TTL_TOLERANCE_MS = 10_000;
 /** What a write requires of its key, and how that is checked. */
 export interface Terms {
   precondition: Preconditions;
-  /** Whether a read may check the precondition. That needs no majority, but is not atomic. */
+  /** Whether a read may check the precondition if there is no majority. That is not atomic. */
   mayDegrade: boolean;
 }
 
@@ -102,14 +102,16 @@ async function send(client: Client, write: Write): Promise<WriteReport> {
     return { type: "conflict", item: current };
   }
 
-  const condition = mayDegrade ? {} : precondition;
+  // The majority may have returned while the user was asked. The write must then be atomic.
+  const hasMajority = !mayDegrade || (await isConfirmed(client, key, current));
+  const condition = hasMajority ? precondition : {};
   if (write.op === "delete") {
     const { degraded } = await client.delete(key, condition);
     return { type: "stored", item: undefined, isDegraded: degraded === true };
   }
 
   const ttlMs = typeof write.expiry === "number" ? write.expiry : undefined;
-  if (write.op === "touch" && !mayDegrade) {
+  if (write.op === "touch" && hasMajority) {
     if ((await client.touch(key, { ttlMs })) === undefined) {
       return { type: "conflict", item: undefined };
     }
@@ -134,6 +136,17 @@ async function send(client: Client, write: Write): Promise<WriteReport> {
   const expiresAt = ttlMs === undefined ? result.expiresAt : modifiedAt + ttlMs;
   const item = { key, version, value, contentType, size: value.length, modifiedAt, expiresAt };
   return { type: "stored", item, isDegraded: degraded === true };
+}
+
+/** Whether a majority has answered a read. An absent key has no mark, so it is read at `quorum`. */
+async function isConfirmed(client: Client, key: string, item?: RawItem): Promise<boolean> {
+  if (item !== undefined) {
+    return item.degraded !== true;
+  }
+  return readItem(client, key, { r: "quorum" }).then(
+    () => true,
+    () => false,
+  );
 }
 
 /** Has the node keep the expiry time. A TTL computed here would depend on the browser's clock. */

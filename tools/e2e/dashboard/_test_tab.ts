@@ -3,11 +3,16 @@ import { expect } from "chai";
 import type { Browser, Locator, Page } from "playwright-core";
 import { launchBrowser } from "../support/browser.ts";
 
+/** Longer than the time within which the editor takes two nearby clicks for a double click. */
+const READING_MS = 600;
+
 /** The browser tab of the running test. */
 export interface Tab {
   readonly page: Page;
   heading: (name: string | RegExp) => Locator;
   button: (name: string) => Locator;
+  /** Clicks a button after a pause, because it may have appeared where the last click was. */
+  readAndClick: (name: string) => Promise<void>;
   link: (name: string) => Locator;
   text: (text: string | RegExp) => Locator;
   valueField: () => Locator;
@@ -40,13 +45,18 @@ export function useTab(suite: Mocha.Suite): Tab {
     expect(problems).to.deep.equal([]);
   });
 
+  const button = (name: string) => page.getByRole("button", { name, exact: true });
   const valueField = () => page.getByRole("textbox", { name: "Value" });
   return {
     get page() {
       return page;
     },
     heading: (name) => page.getByRole("heading", { name, exact: true }),
-    button: (name) => page.getByRole("button", { name, exact: true }),
+    button,
+    readAndClick: async (name) => {
+      await page.waitForTimeout(READING_MS);
+      await button(name).click();
+    },
     link: (name) => page.getByRole("link", { name, exact: true }),
     text: (text) => page.getByText(text).first(),
     valueField,

@@ -77,7 +77,7 @@ describe("The dashboard's key browser and editor", function () {
 
     await button("Save").click();
     await valueField().fill('{"id": 4}');
-    await button("Overwrite").click();
+    await tab.readAndClick("Overwrite");
 
     await text("Saved.").waitFor();
     expect(await storedText()).to.equal('{"id":4}');
@@ -91,14 +91,14 @@ describe("The dashboard's key browser and editor", function () {
     await button("Overwrite").waitFor();
     await node.put(key, 4);
 
-    await button("Overwrite").click();
+    await tab.readAndClick("Overwrite");
     await text("modified this key again").waitFor();
     await button("Overwrite any version").dispatchEvent("click", { detail: 2 });
     await nextPoll();
     expect(await storedText()).to.equal("4");
 
     await node.put(key, 5);
-    await button("Overwrite any version").click();
+    await tab.readAndClick("Overwrite any version");
     await text("Saved.").waitFor();
     expect(await storedText()).to.equal("2");
   });
@@ -126,17 +126,73 @@ describe("The dashboard's key browser and editor", function () {
     await tab.page.getByText("Another client has modified this key").waitFor();
 
     await button("Save").click();
-    await button("Overwrite").click();
+    await tab.readAndClick("Overwrite");
 
     await eventually(async () => expect(await storedText()).to.equal('{"id":2}'));
     expect((await node.entry(key))?.expiresAt).to.equal(renewed?.expiresAt);
+  });
+
+  describe("when the majority returns while it asks about a degraded write", () => {
+    beforeEach(() => {
+      const code = "quorum-unavailable";
+      const json = { type: `urn:dnd:error:${code}`, code, detail: "No majority" };
+      return tab.page.route(/r=quorum/, (route) => route.fulfill({ status: 503, json }));
+    });
+
+    /** Confirms the write, and has another client store 8 between the editor's read and write. */
+    async function confirmDuringAnotherWrite(answer: string): Promise<void> {
+      await text("without a majority").waitFor();
+      await tab.page.unroute(/r=quorum/);
+      let otherWrite: Promise<unknown> | undefined;
+      await interceptWrites(async (route) => {
+        await (otherWrite ??= node.put(key, 8));
+        await route.continue();
+      });
+
+      await tab.readAndClick(answer);
+      await text(/^(Saved|Deleted)\.|already exists|Another client has modified/).waitFor();
+      expect(await node.get(key)).to.equal(8);
+    }
+
+    it("changes only the TTL", async () => {
+      await openExistingKey();
+      await tab.page.getByLabel("TTL").fill("1h");
+      await button("Save").click();
+
+      await confirmDuringAnotherWrite("Save anyway");
+      expect(await node.entry(key)).to.have.property("expiresAt");
+    });
+
+    it("does not overwrite another write", async () => {
+      await openExistingKey();
+      await valueField().fill("2");
+      await button("Save").click();
+
+      await confirmDuringAnotherWrite("Save anyway");
+    });
+
+    it("does not create a key over another write", async () => {
+      await tab.page.goto(`${url}/#keys?prefix=${key}&key=`);
+      await valueField().fill("2");
+      await button("Save").click();
+
+      await confirmDuringAnotherWrite("Save anyway");
+    });
+
+    it("does not delete another write", async () => {
+      await openExistingKey();
+      await button("Delete").click();
+      await tab.readAndClick("Delete key");
+
+      await confirmDuringAnotherWrite("Delete anyway");
+    });
   });
 
   it("deletes a key after confirmation", async () => {
     await openExistingKey();
 
     await button("Delete").click();
-    await button("Delete key").click();
+    await tab.readAndClick("Delete key");
 
     await tab.page.getByText("No keys match").waitFor();
     expect(await node.get(key)).to.equal(undefined);
@@ -271,7 +327,7 @@ describe("The dashboard's key browser and editor", function () {
     await tab.page.route(/./, (route) => route.abort());
 
     await button("Delete").click();
-    await button("Delete key").click();
+    await tab.readAndClick("Delete key");
 
     await text("Not deleted.").waitFor();
   });
@@ -295,7 +351,7 @@ describe("The dashboard's key browser and editor", function () {
     await button("Save").click();
     await text(/deleted\. Create it again, with a TTL of 1 hour/).waitFor();
     expect(await node.get(key)).to.equal(undefined);
-    await button("Create again").click();
+    await tab.readAndClick("Create again");
 
     await text("Saved.").waitFor();
     expect((await node.entry(key))?.expiresAt).to.be.closeTo(Date.now() + HOUR_MS, 300_000);
@@ -328,9 +384,9 @@ describe("The dashboard's key browser and editor", function () {
     await node.put(key, 2);
     await nextPoll();
 
-    await button("Delete key").click();
+    await tab.readAndClick("Delete key");
     await text("Another client has modified this key").waitFor();
-    await button("Delete anyway").click();
+    await tab.readAndClick("Delete anyway");
 
     await text("Deleted.").waitFor();
     expect(await node.get(key)).to.equal(undefined);
