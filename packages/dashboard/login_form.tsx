@@ -1,4 +1,4 @@
-import { hasCode } from "@dnd/api";
+import { hasCode, type WireGrants } from "@dnd/api";
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { fetchGrants, isSendable } from "./shared/access.ts";
@@ -10,12 +10,12 @@ export interface LoginFormProps {
   wasRejected: boolean;
   /** Whether that token has left unsaved work. */
   hasDrafts: boolean;
-  onAccepted: (token: string) => void;
+  onAccepted: (token: string, grants: WireGrants) => void;
 }
 
 /**
  * Asks for a bearer token, and passes it on only once the node has accepted it. A change of token
- * discards the drafts, which a typo must not do.
+ * can discard drafts, which a typo must not do.
  */
 export function LoginForm({ wasRejected, hasDrafts, onAccepted }: LoginFormProps): JSX.Element {
   const [input, setInput] = useState("");
@@ -34,7 +34,7 @@ export function LoginForm({ wasRejected, hasDrafts, onAccepted }: LoginFormProps
     if (isSendable(token)) {
       setFailure(undefined);
       fetchGrants(token).then(
-        () => onAccepted(token),
+        (grants) => onAccepted(token, grants),
         (error: Error) =>
           setFailure(hasCode(error, "unauthorized") ? INVALID_TOKEN : error.message),
       );
@@ -59,7 +59,11 @@ export function LoginForm({ wasRejected, hasDrafts, onAccepted }: LoginFormProps
             ? "Invalid token: it can have only Latin letters, digits and punctuation. Check the keyboard layout."
             : failure}
         </p>
-        {hasDrafts && <p class="warning">Another token does not get your unsaved drafts.</p>}
+        {hasDrafts && (
+          <p class="warning">
+            Signing in discards the drafts of keys that the token cannot read and write.
+          </p>
+        )}
         <button class="primary">Sign in</button>
       </form>
     </main>

@@ -30,28 +30,35 @@ interface Connection {
 const REJECTED = "rejected";
 
 function App(): JSX.Element {
-  const [token, setToken] = useState(storedToken);
+  const start = () => ({ token: storedToken(), drafts: new Drafts() });
+  const [{ token, drafts }, setUser] = useState(start);
 
   // The Back button can restore a page from before another token has signed in.
-  useEffect(() => addEventListener("pageshow", () => setToken(storedToken())), []);
+  useEffect(() => {
+    addEventListener("pageshow", () =>
+      setUser((user) => (user.token === storedToken() ? user : start())),
+    );
+  }, []);
 
-  function changeToken(newToken: string | undefined): void {
+  /** A sign-out has no grants, and so keeps no draft. */
+  function changeToken(newToken?: string, grants?: WireGrants): void {
     storeToken(newToken);
-    setToken(newToken);
+    drafts.restrictTo(grants ?? { read: [], write: [] });
+    setUser({ token: newToken, drafts });
   }
 
-  // The key makes Preact drop all that the page holds for one token when another signs in.
-  return <Session key={token ?? ""} token={token} onChangeToken={changeToken} />;
+  // The key makes Preact drop all else that the page holds for one token when another signs in.
+  return <Session key={token ?? ""} token={token} drafts={drafts} onChangeToken={changeToken} />;
 }
 
 /** The dashboard of one token. */
 function Session(props: {
   token: string | undefined;
-  onChangeToken: (token: string | undefined) => void;
+  drafts: Drafts;
+  onChangeToken: (token: string | undefined, grants?: WireGrants) => void;
 }): JSX.Element {
-  const { token, onChangeToken } = props;
+  const { token, drafts, onChangeToken } = props;
   const client = useMemo(() => connect(), []);
-  const drafts = useMemo(() => new Drafts(), []);
   const route = useRoute();
   const polled = usePolling(() => fetchConnection(client), [client]);
   const isRejected = polled.value === REJECTED;

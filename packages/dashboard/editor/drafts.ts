@@ -1,9 +1,12 @@
 // The states of the editors. They live outside the components, so that a draft and a write in
-// flight outlast any navigation within the page. They belong to one token, because they have values
-// that another may not be allowed to read.
+// flight outlast any navigation within the page. They have values that another token may not be
+// allowed to read, so a sign-in must restrict them to its grants.
+import type { WireGrants } from "@dnd/api";
 import { createContext, type Context } from "preact";
 import { useContext, useEffect, useReducer } from "preact/hooks";
-import { type EditorState, hasChanges } from "./editor_state.ts";
+import { covers } from "../shared/access.ts";
+import { NEW_KEY } from "../shared/route.ts";
+import { type EditorState, hasChanges, open, transition } from "./editor_state.ts";
 
 /** Keeps the state of the open editor, and of each closed one that the user must return to. */
 export class Drafts {
@@ -35,6 +38,19 @@ export class Drafts {
   delete(key: string): void {
     this.#states.delete(key);
     this.#notify();
+  }
+
+  /** Drops the drafts of the keys that a token may not both read and write. */
+  restrictTo({ read, write }: Pick<WireGrants, "read" | "write">): void {
+    for (const [key, state] of this.#states) {
+      const draft = state.phase === "loading" ? undefined : state.session.draft;
+      if (draft === undefined || !covers(read, draft.key) || !covers(write, draft.key)) {
+        this.delete(key);
+      } else if (key === NEW_KEY) {
+        // Keep only the fields. The form's initial prefix and last error may name other keys.
+        this.set(key, transition(open("", undefined), { type: "edit", change: draft }));
+      }
+    }
   }
 
   isOpen(key: string): boolean {

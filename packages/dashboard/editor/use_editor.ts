@@ -41,7 +41,9 @@ export function useEditor(
     }
 
     if (next.phase === "writing" && next.attempt !== attemptOf(previous)) {
-      void sendWrite(client, next.attempt.write).then(dispatch);
+      // Ignore the report if a sign-in has dropped the write's draft meanwhile.
+      const isAwaited = () => attemptOf(drafts.get(key) ?? initial) === next.attempt;
+      void sendWrite(client, next.attempt.write).then((report) => isAwaited() && dispatch(report));
     }
   };
   return [drafts.get(key) ?? initial, dispatch];

@@ -114,6 +114,51 @@ describe("Access to the dashboard", function () {
         expect(await pageContent()).not.to.match(/Hello/);
       });
 
+      it("passes on only the drafts that the next token may read and write", async () => {
+        const draftLinks = tab.page.locator(".drafts").getByRole("link");
+        for (const [key, value] of Object.entries({ "app/1": "1", "docs/1": "2" })) {
+          await tab.page.evaluate((hash) => (location.hash = hash), `#keys?key=${key}`);
+          await showsValue(value);
+          await valueField().fill("3");
+        }
+        await tab.page.evaluate(() => (location.hash = "#keys?prefix=secret/&key="));
+        await tab.page.getByRole("textbox", { name: "Key", exact: true }).fill("app/new");
+        await valueField().fill("4");
+
+        await setTokens("");
+        await signIn("app-token");
+        await link("app/").waitFor();
+
+        expect(await draftLinks.allTextContents()).to.deep.equal(["app/1", "a new key"]);
+        await link("app/1").click();
+        await showsValue("3");
+        await link("a new key").click();
+        await showsValue("4");
+        await button("Discard changes").click();
+        await showsValue("");
+        expect(await pageContent()).not.to.match(/Hello|readme|secret/);
+      });
+
+      it("passes on no draft after a sign-out", async () => {
+        tab.page.once("dialog", (dialog) => void dialog.accept());
+        await button("Sign out").click();
+        await signIn("admin-token");
+
+        await link("readme").click();
+        await showsValue("Hello");
+      });
+
+      it("passes on no draft if the page is restored after another token has signed in", async () => {
+        await tab.page.evaluate(() => dispatchEvent(new Event("pageshow")));
+        await showsValue("Hello draft");
+
+        await tab.page.evaluate(() => {
+          sessionStorage.setItem("dnd-token", "admin-token");
+          dispatchEvent(new Event("pageshow"));
+        });
+        await showsValue("Hello");
+      });
+
       it("keeps the draft and the focus if the next token is mistyped", async () => {
         await setTokens("");
         const focusedField = tab.page.locator("#token:focus");
