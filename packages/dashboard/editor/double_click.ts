@@ -11,16 +11,18 @@ const TAP_DRIFT_PX = 24;
 
 /** Keeps a repeated click from any control of the editor but the one that the first has hit. */
 export function guardDoubleClicks(): void {
-  let first: { event: MouseEvent; control: Element | null } | undefined;
+  let last: { event: MouseEvent; control: Element | null } | undefined;
 
   function guard(event: MouseEvent): void {
     const control = (event.target as Element).closest(CONTROLS);
 
-    if (control !== null && first && control !== first.control && repeats(event, first.event)) {
+    if (control !== null && last && control !== last.control && repeats(event, last.event)) {
       event.preventDefault();
       event.stopPropagation();
+      // Measure the next click from this one, or a third tap would get through.
+      last.event = event;
     } else if (event.type === "click") {
-      first = { event, control };
+      last = { event, control };
     }
   }
 
@@ -30,9 +32,8 @@ export function guardDoubleClicks(): void {
 }
 
 /** `detail` is the click count, which is 0 for a click that comes from the keyboard. */
-function repeats({ detail, x, y, timeStamp }: MouseEvent, first: MouseEvent): boolean {
-  const isSoon = timeStamp - first.timeStamp < DOUBLE_CLICK_MS;
-  const maxDriftPx = matchMedia("(pointer: coarse)").matches ? TAP_DRIFT_PX : 0;
-  const isNear = Math.hypot(x - first.x, y - first.y) <= maxDriftPx;
+function repeats({ detail, x, y, timeStamp }: MouseEvent, last: MouseEvent): boolean {
+  const isSoon = timeStamp - last.timeStamp < DOUBLE_CLICK_MS;
+  const isNear = Math.hypot(x - last.x, y - last.y) <= TAP_DRIFT_PX;
   return detail > 1 || (detail === 1 && isSoon && isNear);
 }

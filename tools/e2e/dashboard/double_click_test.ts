@@ -1,4 +1,4 @@
-// Every button of every question, pressed twice in every way, acts once.
+// Every button of every question, pressed repeatedly in every way, acts once.
 import { createNode, type DndNode } from "@dnd/server";
 import { expect } from "chai";
 import type { Locator } from "playwright-core";
@@ -6,27 +6,30 @@ import { useTab } from "./_test_tab.ts";
 
 /** Long enough for the page to change between the two presses. */
 const GAP_MS = 80;
+/** The third tap is too late to repeat the first, but not the second. */
+const TAP_GAP_MS = 300;
 const READING_MS = 1000;
 const DRAFT = "draft\n".repeat(30);
+
+type Repeat = { gapMs: number; clickCount: number; driftPx: number };
 
 describe("A repeated press in the dashboard's editor", function () {
   const tab = useTab(this);
   const { button, text, valueField } = tab;
   const key = "k";
   let node: DndNode;
-  let lastStartMs = 0;
+  let lastClickMs = 0;
 
   before(async () => {
     node = await createNode({ ephemeral: true, http: { webPort: 0 } });
   });
 
-  beforeEach(() => void (lastStartMs = 0));
+  beforeEach(() => void (lastClickMs = 0));
   after(() => node?.close());
 
-  /** The events carry their own times, because a busy machine may send the second one late. */
-  async function clickTwice(target: Locator, clickCount: number, driftPx = 0): Promise<void> {
+  /** The events carry their own times, because a busy machine may send them late. */
+  async function clickRepeatedly(target: Locator, repeats: Repeat[]): Promise<void> {
     const session = await tab.page.context().newCDPSession(tab.page);
-    await session.send("Emulation.setTouchEmulationEnabled", { enabled: driftPx > 0 });
     await target.click({ trial: true });
     const { x, y } = await target.evaluate((element) => {
       const { left, top, width, height } = element.getBoundingClientRect();
@@ -41,11 +44,13 @@ describe("A repeated press in the dashboard's editor", function () {
     }
 
     // Each gesture starts well after the last, as it does for a user who reads the question.
-    const startMs = Math.max(Date.now(), lastStartMs + READING_MS);
-    lastStartMs = startMs;
-    await click(startMs, { x, clickCount: 1 });
-    await tab.page.waitForTimeout(GAP_MS);
-    await click(startMs + GAP_MS, { x: x + driftPx, clickCount });
+    lastClickMs = Math.max(Date.now(), lastClickMs + READING_MS);
+    await click(lastClickMs, { x, clickCount: 1 });
+    for (const { gapMs, clickCount, driftPx } of repeats) {
+      await tab.page.waitForTimeout(GAP_MS);
+      lastClickMs += gapMs;
+      await click(lastClickMs, { x: x + driftPx, clickCount });
+    }
     expect(await tab.page.locator("button:focus:enabled").count()).to.equal(0);
   }
 
@@ -58,8 +63,13 @@ describe("A repeated press in the dashboard's editor", function () {
   }
 
   const GESTURES: Record<string, (target: Locator) => Promise<void>> = {
-    "a double click": (target) => clickTwice(target, 2),
-    "two taps": (target) => clickTwice(target, 1, 5),
+    "a double click": (target) =>
+      clickRepeatedly(target, [{ gapMs: GAP_MS, clickCount: 2, driftPx: 0 }]),
+    "three taps": (target) =>
+      clickRepeatedly(
+        target,
+        [5, -5].map((driftPx) => ({ gapMs: TAP_GAP_MS, clickCount: 1, driftPx })),
+      ),
     "Enter twice": (target) => pressTwice(target, "Enter"),
     "Space twice": (target) => pressTwice(target, "Space"),
     "a held Enter": (target) => pressTwice(target, "Enter", true),

@@ -46,7 +46,7 @@ describe("The feedback of the dashboard's editor", function () {
       await node.put(key, `${LONG_TEXT}?`);
       await button("Save").click();
       await showsOnScreen(button("Overwrite"));
-      await button("Overwrite").click();
+      await tab.readAndClick("Overwrite");
       await showsOnScreen(text("Saved."));
 
       await openForm(key);
@@ -59,7 +59,7 @@ describe("The feedback of the dashboard's editor", function () {
       await link(key).click();
       await button("Delete").click();
       await showsOnScreen(button("Delete key"));
-      await button("Delete key").click();
+      await tab.readAndClick("Delete key");
       await showsOnScreen(text("Deleted."));
     });
   }
@@ -72,7 +72,7 @@ describe("The feedback of the dashboard's editor", function () {
       await route.fulfill({ status: 403, json: { code: "forbidden", detail: "Refused" } });
     });
     await button("Delete").click();
-    await button("Delete key").click();
+    await tab.readAndClick("Delete key");
 
     await link("Cluster").click();
     await text("No changes since").waitFor();
@@ -96,7 +96,7 @@ describe("The feedback of the dashboard's editor", function () {
     expect(await tab.page.getByLabel("Type").inputValue()).to.match(/^text\/plain/);
     await text("with a TTL of 1 hour.").waitFor();
     await text("The stored value: application/json").waitFor();
-    await button("Overwrite").click();
+    await tab.readAndClick("Overwrite");
 
     await text("Saved.").waitFor();
     await showsValue("mine");
@@ -114,7 +114,7 @@ describe("The feedback of the dashboard's editor", function () {
     await text(/Overwriting .* expires at .*\d\d:\d\d/).waitFor();
     await node.touch(key);
     await text(/Overwriting .* no TTL/).waitFor();
-    await button("Overwrite").click();
+    await tab.readAndClick("Overwrite");
     await button("Overwrite any version").waitFor();
 
     // The editor does not learn of this TTL, so its question cannot name it.
@@ -122,7 +122,7 @@ describe("The feedback of the dashboard's editor", function () {
     await tab.page.route(/explain/, held.resolve);
     await held.promise;
     await node.touch(key, { ttlMs: 60_000 });
-    await button("Overwrite any version").click();
+    await tab.readAndClick("Overwrite any version");
 
     await text("Saved.").waitFor();
     expect((await node.entry(key))?.expiresAt).to.equal(undefined);

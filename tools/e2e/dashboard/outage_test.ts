@@ -51,7 +51,7 @@ describe("The dashboard of a node whose two peers are dead", function () {
     await button("Save").click();
     await tab.showsOnScreen(text("Not saved"));
     expect(await survivor.client.get("plain", { r: "one" })).to.equal("old");
-    await button("Save anyway").click();
+    await tab.readAndClick("Save anyway");
 
     await text("Saved, but degraded").waitFor();
     expect(await survivor.client.get("plain", { r: "one" })).to.equal(newText);
@@ -62,7 +62,7 @@ describe("The dashboard of a node whose two peers are dead", function () {
     await valueField().fill("new");
 
     await button("Save").click();
-    await button("Save anyway").click();
+    await tab.readAndClick("Save anyway");
 
     await text("already exists").waitFor();
     expect(await survivor.client.get("expiring", { r: "one" })).to.equal("old");

@@ -44,7 +44,7 @@ describe("The dashboard of a node whose two peers pause and return", function ()
     pause();
     await tab.page.getByLabel("TTL").fill("1h");
     await button("Save").click();
-    await button("Save anyway").click();
+    await tab.readAndClick("Save anyway");
     await text("Saved, but degraded").waitFor();
 
     resume();
@@ -79,8 +79,8 @@ describe("The dashboard of a node whose two peers pause and return", function ()
     await showsValue("old");
     pause();
     await button("Delete").click();
-    await button("Delete key").click();
-    await button("Delete anyway").click();
+    await tab.readAndClick("Delete key");
+    await tab.readAndClick("Delete anyway");
     await text("Deleted, but degraded").waitFor();
 
     resume();
