@@ -139,7 +139,10 @@ describe("The recipes for modelling data, on three nodes", function () {
       await putOldUser("a", "shared@example.com");
       await putOldUser("b", "shared@example.com");
 
-      await rejects(migrate(client()), { code: "precondition-failed" });
+      await rejects(migrate(client()), {
+        code: "precondition-failed",
+        key: key("emails", "shared@example.com"),
+      });
       await client().transact((tx) => deleteUser(tx, "b"));
 
       expect(await readIndexedUsers()).to.have.length(1);
