@@ -29,7 +29,7 @@ export const DRAIN_TIMEOUT_MS = DEFAULT_TIMEOUT_MS + 2 * DEADLINE_GRACE_MS;
  * How long a rejected socket stays open for the client to read the error. Closing a socket that has
  * unread input resets the connection, which could discard the error.
  */
-export const LINGER_MS = 1_000;
+const LINGER_MS = 1_000;
 
 /** How many connections the kernel queues. Node's default of 511 overflows in ordinary bursts. */
 const ACCEPT_BACKLOG = 4_096;

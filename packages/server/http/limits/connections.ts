@@ -2,7 +2,7 @@
 // body that the node does not want.
 import type { Socket } from "node:net";
 import { clearTimeout, nextIteration, performance, setTimeout } from "@dnd/async";
-import { isStillSending, LINGER_MS, STALL_TIMEOUT_MS } from "../../limits/client_port.ts";
+import { isStillSending, STALL_TIMEOUT_MS } from "../../limits/client_port.ts";
 import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
 import type { RequestContext } from "../request_context.ts";
 
@@ -22,6 +22,12 @@ const DISCARDED_BYTES_PER_SECOND = 16 * 1024 * 1024;
 
 /** How long a client may take to send the rest of a body that is being discarded. */
 const DISCARD_TIMEOUT_MS = 10_000;
+
+/**
+ * How long a closing socket stays open for the client to read the response. Closing a socket that
+ * has unread input resets the connection, which could discard the response.
+ */
+const LINGER_MS = 2_000;
 
 /** For each waiting request of a connection, a function that ends its wait. */
 type Pipeline = Set<() => void>;

@@ -15,6 +15,7 @@ import {
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { DndError } from "@dnd/api";
+import { setTimerSource } from "@dnd/async";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { copyStore, describeWithBothReadPaths } from "../../_test_damage.ts";
@@ -364,6 +365,22 @@ describeWithBothReadPaths("A map on a full disk @slow", () => {
     rmSync(foreignFile);
     await using map = await VersionedMap.open(mapDirectory);
     expect(map.size).to.equal(0);
+  });
+
+  it("spares a status request the disk for longer than a commit, if space is ample", async () => {
+    resize(16_000);
+    let now = 0;
+    setTimerSource({ ...globalThis, performance: { now: () => now } });
+    try {
+      const space = new DiskSpace(mountPoint, sizesFor(0), () => false);
+      const availableBytes = await space.measure();
+      now += 4_000;
+
+      expect(space.recentAmpleBytes("commit")).to.equal(undefined);
+      expect(space.recentAmpleBytes("background")).to.equal(availableBytes);
+    } finally {
+      setTimerSource();
+    }
   });
 
   it("has a reserve whenever it accepts values", async () => {
