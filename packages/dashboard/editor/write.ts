@@ -93,17 +93,15 @@ function holds({ ifMatch, ifNoneMatch }: Preconditions, item: RawItem | undefine
 }
 
 async function send(client: Client, write: Write): Promise<WriteReport> {
-  const { key, precondition, mayDegrade } = write;
+  const { key, precondition } = write;
 
   // Read first. A browser may resend a request unnoticed, so any write that meets an outage has an
   // unknown outcome. If this read meets it instead, the write is certain not to be stored.
-  const current = await readItem(client, key, { r: mayDegrade ? "prefer-quorum" : "quorum" });
+  const { current, hasMajority } = await readBeforeWrite(client, write);
   if (write.op !== "touch" && !holds(precondition, current)) {
     return { type: "conflict", item: current };
   }
 
-  // The majority may have returned while the user was asked. The write must then be atomic.
-  const hasMajority = !mayDegrade || (await isConfirmed(client, key, current));
   const condition = hasMajority ? precondition : {};
   if (write.op === "delete") {
     const { degraded } = await client.delete(key, condition);
@@ -138,15 +136,20 @@ async function send(client: Client, write: Write): Promise<WriteReport> {
   return { type: "stored", item, isDegraded: degraded === true };
 }
 
-/** Whether a majority has answered a read. An absent key has no mark, so it is read at `quorum`. */
-async function isConfirmed(client: Client, key: string, item?: RawItem): Promise<boolean> {
-  if (item !== undefined) {
-    return item.degraded !== true;
+/** Asks a majority first, which may have returned while the user was asked to do without one. */
+async function readBeforeWrite(
+  client: Client,
+  { key, mayDegrade }: Write,
+): Promise<{ current: RawItem | undefined; hasMajority: boolean }> {
+  try {
+    return { current: await readItem(client, key, { r: "quorum" }), hasMajority: true };
+  } catch (error) {
+    if (!mayDegrade || !hasCode(error, "quorum-unavailable")) {
+      throw error;
+    }
+    const current = await readItem(client, key, { r: "prefer-quorum" });
+    return { current, hasMajority: current !== undefined && current.degraded !== true };
   }
-  return readItem(client, key, { r: "quorum" }).then(
-    () => true,
-    () => false,
-  );
 }
 
 /** Has the node keep the expiry time. A TTL computed here would depend on the browser's clock. */

@@ -217,7 +217,7 @@ describe("Access to the dashboard", function () {
     await tab.page.locator(".feed").getByRole("link").click();
     await showsValue("old");
     await valueField().fill("new");
-    await button("Save").click();
+    await tab.readAndClick("Save");
     await text("Saved.").waitFor();
     expect(await node.get("a//b?")).to.equal("new");
 

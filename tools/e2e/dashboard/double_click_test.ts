@@ -8,7 +8,7 @@ import { useTab } from "./_test_tab.ts";
 const GAP_MS = 80;
 /** The third tap is too late to repeat the first, but not the second. */
 const TAP_GAP_MS = 300;
-const READING_MS = 1000;
+const READING_MS = 2000;
 const DRAFT = "draft\n".repeat(30);
 
 type Repeat = { gapMs: number; clickCount: number; driftPx: number };

@@ -179,6 +179,19 @@ describe("The dashboard's key browser and editor", function () {
       await confirmDuringAnotherWrite("Save anyway");
     });
 
+    it("does not take a failed read for the lack of a majority", async () => {
+      await tab.page.goto(`${url}/#keys?prefix=${key}&key=`);
+      await valueField().fill("2");
+      await button("Save").click();
+      await text("without a majority").waitFor();
+      await tab.page.route(/r=quorum/, (route) => route.abort());
+
+      await tab.readAndClick("Save anyway");
+
+      await text("Not saved.").waitFor();
+      expect(await node.get(key)).to.equal(undefined);
+    });
+
     it("does not delete another write", async () => {
       await openExistingKey();
       await button("Delete").click();

@@ -53,7 +53,7 @@ describe("The feedback of the dashboard's editor", function () {
       await valueField().fill(`[${LONG_TEXT}`);
       await showsOnScreen(text("Invalid JSON"));
       await valueField().fill(LONG_TEXT);
-      await button("Save").click();
+      await tab.readAndClick("Save");
       await showsOnScreen(text("already exists"));
 
       await link(key).click();
@@ -179,7 +179,7 @@ describe("The feedback of the dashboard's editor", function () {
       await text("Saved.").waitFor();
 
       await valueField().fill("a: 2");
-      await button("Save").click();
+      await tab.readAndClick("Save");
 
       await text("Saved.").waitFor();
       const item = await node.entry(`user/${type}`, { raw: true });
