@@ -59,6 +59,7 @@ describe("A command on many keys", () => {
 
   it("gets more time than one on a single key", async () => {
     const client = (await startNode()).connect();
+    // eslint-disable-next-line @typescript-eslint/unbound-method
     const { readKeys } = RequestCoordinator.prototype;
     let remainingMs = 0;
     const spy: typeof readKeys = function (this: RequestCoordinator, keys, options) {
