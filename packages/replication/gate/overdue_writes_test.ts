@@ -155,8 +155,9 @@ for (const role of ["first", "outsider"] as const) {
       healed.resolve();
     }
 
+    /** Waits until the replicas agree, and the node no longer suspects new requests. */
     async function finalText(): Promise<string | undefined> {
-      await sleep(5_000);
+      await sleep(DRAIN_MS);
       return textOf(await coordinatorOf(other).execute({ op: "get", key: KEY }, { r: "all" }));
     }
 
