@@ -6,6 +6,7 @@ import { once } from "node:events";
 import {
   appendFileSync,
   existsSync,
+  mkdirSync,
   readdirSync,
   rmSync,
   statfsSync,
@@ -372,7 +373,8 @@ describeWithBothReadPaths("A map on a full disk @slow", () => {
     let now = 0;
     setTimerSource({ ...globalThis, performance: { now: () => now } });
     try {
-      const space = new DiskSpace(mountPoint, sizesFor(0), () => false);
+      mkdirSync(mapDirectory);
+      const space = new DiskSpace(mapDirectory, sizesFor(0), () => false);
       const availableBytes = await space.measure();
       now += 4_000;
 
