@@ -15,7 +15,7 @@ import { RefusalError, type Reply, ReplyError } from "../reply.ts";
 import { type CollectionType, type Members, SET, SORTED_SET } from "./encoding.ts";
 import { namesOf, Planner } from "./plans.ts";
 import { rankingOf } from "./ranking.ts";
-import { scoreReply, toScore } from "./scores.ts";
+import { scoreReply, toScore, toStoredScore } from "./scores.ts";
 
 /** The command cannot yield, and takes time for each member of each of its keys. */
 const MAX_INPUT_MEMBERS = 1_000_000;
@@ -86,8 +86,6 @@ function combine(
       }
     });
   });
-  // JSON has no negative zero.
-  result.forEach((score, name) => result.set(name, score === 0 ? 0 : score));
   return result;
 }
 
@@ -228,7 +226,11 @@ function sortedSetCommand(operator: Operator, form: Form): Command {
     };
     if (form === "store") {
       const target = { type: SORTED_SET, client };
-      return planStore([toKey(args[0], client), ...keys], target, (each) => compute(each).scores);
+      return planStore([toKey(args[0], client), ...keys], target, (workspace) => {
+        const { scores } = compute(workspace);
+        scores.forEach((score, member) => scores.set(member, toStoredScore(score)));
+        return scores;
+      });
     }
     return planRead(keys, (workspace) => {
       const { scores, options } = compute(workspace);

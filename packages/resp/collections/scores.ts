@@ -34,6 +34,11 @@ export function toScore(
   return score;
 }
 
+/** JSON has no negative zero, and neither has a small sorted set in Redis. */
+export function toStoredScore(score: number): number {
+  return score === 0 ? 0 : score;
+}
+
 export function scoreReply(score: number | undefined): Reply {
   return score === undefined ? null : { double: formatDouble(score, SIGNIFICANT_DIGITS) };
 }

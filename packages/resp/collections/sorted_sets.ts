@@ -12,7 +12,7 @@ import { type Editor, Planner } from "./plans.ts";
 import { type RangeForm, type RangeKind, toRange, toRangeQuery } from "./ranges.ts";
 import { type Ranked, rankingOf, rankOf } from "./ranking.ts";
 import { toPopCount, toSampler } from "./sampling.ts";
-import { formatStoredScore, scoreReply, toScore } from "./scores.ts";
+import { formatStoredScore, scoreReply, toScore, toStoredScore } from "./scores.ts";
 
 const READS_SORTED_SET = { group: "sorted-set", access: "read", keys: FIRST_KEY } as const;
 const WRITES_SORTED_SET = { group: "sorted-set", access: "write", keys: FIRST_KEY } as const;
@@ -50,8 +50,7 @@ function planAdd([key, ...args]: Args, client: ClientState, impliedFlags: string
       const current = editor.get(name);
       score = nextScore(current, operand, flags);
       if (score !== undefined && score !== current) {
-        // JSON has no negative zero.
-        const isNew = editor.set(name, score === 0 ? 0 : score);
+        const isNew = editor.set(name, toStoredScore(score));
         count += Number(isNew || flags.has("ch"));
       }
     }

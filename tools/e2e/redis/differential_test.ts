@@ -188,6 +188,17 @@ describe("The Redis port of a node, compared with redis-server", function () {
     });
   }
 
+  it("returns a score of negative zero, and stores it as zero", async () => {
+    const commands = ["ZUNION", "ZINTER"].flatMap((name) => [
+      [name, "1", "a", "WEIGHTS", "-1", "WITHSCORES"],
+      [`${name}STORE`, "b", "1", "a", "WEIGHTS", "-1"],
+      ["ZSCORE", "b", "m"],
+    ]);
+    const block = [["MULTI"], ...commands, ["EXEC"]];
+
+    await expectSameReplies([[["ZADD", "a", "0", "m"]], commands, block]);
+  });
+
   it("encodes and decodes JSON in scripts alike", async () => {
     await expectSameReplies([CJSON_COMMANDS]);
     const property = fc.property(cjsonDecoding, (commands) => expectSameReplies([commands]));
