@@ -7,7 +7,7 @@ export const GROUP_SIZE = 3;
 export interface Layout {
   clusterCount: number;
   size: number;
-  /** Whether the nodes have replica groups, and the clients route. */
+  /** Whether the nodes have replica groups. The clients route either way. */
   isGrouped: boolean;
 }
 
@@ -27,7 +27,7 @@ export function layoutsOf(sizes: readonly number[]): Layout[] {
 
 export function nameOf({ clusterCount, size, isGrouped }: Layout): string {
   const nodes = clusterCount === 1 ? `${size} nodes` : `${clusterCount} × ${size} nodes`;
-  return isGrouped ? nodes : `${nodes}, no groups or routing`;
+  return isGrouped ? nodes : `${nodes}, no groups`;
 }
 
 /** Consecutive nodes are in different groups, which {@linkcode planClients} relies on. */
@@ -36,14 +36,15 @@ export function groupOf(nodeIndex: number, size: number): string {
 }
 
 /**
- * Makes each node a coordinator for exactly one client. A routing client uses the first member of
- * each group in its order. The default orders are random, and even out only among many clients.
+ * Makes each node a coordinator for exactly one client, which uses the first member of each group
+ * in its order. The default orders are random, and even out only among many clients. Without
+ * groups, each node is first in the order of one client, whose keys go to all nodes.
  */
 export function planClients<T>(
   nodes: readonly T[],
-  { isRouted }: { isRouted: boolean },
+  { isGrouped }: { isGrouped: boolean },
 ): { order: T[]; coordinators: T[] }[] {
-  const nodesPerClient = isRouted ? nodes.length / GROUP_SIZE : 1;
+  const nodesPerClient = isGrouped ? nodes.length / GROUP_SIZE : 1;
   return Array.from({ length: nodes.length / nodesPerClient }, (_, index) => {
     const home = index * nodesPerClient;
     const order = [...nodes.slice(home), ...nodes.slice(0, home)];

@@ -8,16 +8,16 @@ describe("layoutsOf", () => {
       "6 nodes",
       "9 nodes",
       "3 × 3 nodes",
-      "9 nodes, no groups or routing",
+      "9 nodes, no groups",
     ]);
   });
 });
 
 describe("planClients", () => {
   for (const size of [3, 6, 9, 12]) {
-    it(`makes each of ${size} nodes the first of its group for one routing client`, () => {
+    it(`makes each of ${size} nodes the first of its group for one client`, () => {
       const nodes = Array.from({ length: size }, (_, index) => ({ group: groupOf(index, size) }));
-      const plans = planClients(nodes, { isRouted: true });
+      const plans = planClients(nodes, { isGrouped: true });
 
       expect(plans.flatMap(({ coordinators }) => coordinators)).to.have.members(nodes);
       for (const { order, coordinators } of plans) {
@@ -30,8 +30,8 @@ describe("planClients", () => {
     });
   }
 
-  it("makes each node the home of one client without routing", () => {
-    expect(planClients(["a", "b"], { isRouted: false })).to.deep.equal([
+  it("makes each node the home of one client without groups", () => {
+    expect(planClients(["a", "b"], { isGrouped: false })).to.deep.equal([
       { order: ["a", "b"], coordinators: ["a"] },
       { order: ["b", "a"], coordinators: ["b"] },
     ]);

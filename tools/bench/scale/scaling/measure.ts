@@ -73,7 +73,7 @@ export async function* measureScaling(
     await Promise.all(clusters.map(startCluster));
     log(layout, "started");
 
-    const traffic = new Traffic(clusters, { ...settings, isRouted: layout.isGrouped });
+    const traffic = new Traffic(clusters, { ...settings, isGrouped: layout.isGrouped });
     const contender = { layout, clusters, traffic };
     await takeTurn(contender, () => traffic.fill());
     contenders.push(contender);

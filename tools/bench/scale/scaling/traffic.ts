@@ -1,9 +1,10 @@
 // A mix of reads, writes and updates, sent through @dnd/client, and what they cost.
 //
 // The load is a closed loop: each caller sends a command as soon as it has the previous reply.
-// Every node has its own callers, which use only keys that their client should route to it. With
-// random keys, all callers would soon wait for whichever node is collecting garbage, and leave the
-// others idle. Independent users would not, and neither could the callers of the control.
+// Every node in a group has its own callers, which use only keys that their client routes to it.
+// With random keys, all callers would soon wait for whichever node is collecting garbage, and leave
+// the others idle. Independent users would not, and neither could the callers of the control.
+// Without groups, callers do use random keys.
 //
 // Automatic batching is off by default. The callers of a node would get their replies together,
 // and so move in step as one batch, which independent users do not either.
@@ -64,13 +65,13 @@ interface Source extends Pick<Target, "commands"> {
 /** Every method rejects if a reply is wrong. */
 export class Traffic {
   readonly #targets: readonly Target[];
-  readonly #settings: TrafficSettings & { isRouted: boolean };
+  readonly #settings: TrafficSettings & { isGrouped: boolean };
   readonly #clients: Client[] = [];
   #sources: Source[] = [];
 
   constructor(
     clusters: readonly NodeProcess[][],
-    settings: TrafficSettings & { isRouted: boolean },
+    settings: TrafficSettings & { isGrouped: boolean },
   ) {
     this.#targets = clusters.map((nodes) => ({ nodes, commands: new CheckedCommands() }));
     this.#settings = settings;
@@ -78,7 +79,7 @@ export class Traffic {
 
   /** Creates the clients, each with all the URLs of its cluster. */
   async connect(): Promise<void> {
-    const { autoBatch, isRouted } = this.#settings;
+    const { autoBatch, isGrouped } = this.#settings;
     const options = {
       autoBatch,
       inOrder: true,
@@ -92,9 +93,9 @@ export class Traffic {
         return owners[partition]?.some((owner) => members[owner]?.id === id) === true;
       };
       const indexesFor = (node: NodeProcess, keyOf: (index: number) => string) =>
-        isRouted ? indexes.filter((index) => isReplica(node, keyOf(index))) : indexes;
+        isGrouped ? indexes.filter((index) => isReplica(node, keyOf(index))) : indexes;
 
-      for (const { order, coordinators } of planClients(nodes, { isRouted })) {
+      for (const { order, coordinators } of planClients(nodes, { isGrouped })) {
         const client = createClient({ urls: order.map(({ url }) => url), ...options });
         const sources = coordinators.map((node) => ({
           commands,
