@@ -36,9 +36,9 @@ export function groupOf(nodeIndex: number, size: number): string {
 }
 
 /**
- * Makes each node a coordinator for exactly one client, which uses the first member of each group
- * in its order. The default orders are random, and even out only among many clients. Without
- * groups, each node is first in the order of one client, whose keys go to all nodes.
+ * With groups, makes each node a coordinator for exactly one client, which uses the first member of
+ * each group in its order. The default orders are random, and even out only among many clients.
+ * Without groups, each node is first in the order of one client, whose keys go to all nodes.
  */
 export function planClients<T>(
   nodes: readonly T[],
