@@ -12,6 +12,7 @@ import {
   indexedKeys,
   InstrumentedLevel,
   numberedKeys,
+  openWithoutMaintenance,
   synchronize,
 } from "../_test_utils.ts";
 import type { Level } from "../leveldb/level.ts";
@@ -255,7 +256,8 @@ describe("Garbage collection", () => {
   ] as const) {
     it(title, async () => {
       const [pacer, tasks] = [new Pacer(), new TaskList()];
-      await using map = await VersionedMap.open(undefined, { now: () => now, pacer, tasks });
+      // The periodic cache load would use the pacer too.
+      await using map = await openWithoutMaintenance(undefined, { now: () => now, pacer, tasks });
       await map.collectGarbage();
       await Promise.all(numberedKeys(2_000).map((key) => map.set(key, 1, { ttlMs: 1_000 })));
       map.disk.isFull = () => Promise.resolve(isFull);
