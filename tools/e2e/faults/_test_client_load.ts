@@ -2,12 +2,14 @@
 // because a collision during a failure may end with an unknown outcome.
 import { setTimeout } from "node:timers/promises";
 import { type Client, type ClientOptions, createClient } from "@dnd/client";
-import { sample, waitUntil } from "@dnd/harness";
+import { DEADLINE_MS, GENEROUS_TIMEOUT, sample, waitUntil } from "@dnd/harness";
 
 const CALLS_PER_STEP = 3;
 const MIN_RIVALS_TURN_MS = 100;
 const MAX_RIVALS_TURN_MS = 2_000;
-const LOCK_WAIT_MS = 10_000;
+
+/** The TTL outlasts the wait, so a lock that is left behind fails the test instead of expiring. */
+const LOCK_OPTIONS = { waitMs: DEADLINE_MS, ttlMs: 2 * DEADLINE_MS };
 
 /**
  * Locks and updates are not fair, so a worker that returned at once could starve its rivals. The
@@ -32,13 +34,15 @@ export class ClientLoad {
   readonly #workers: Promise<void>[] = [];
   /** The number of successes of each activity. Workers that contend for a key share one. */
   readonly #progress = new Map<string, number>();
+  /** Workers start one by one. On a busy machine, their hedges would overload a cold cluster. */
+  #warmUp: Promise<void> = Promise.resolve();
   #isStopped = false;
   #isLockHeld = false;
 
   /** Starts workers on keys with the prefix, for one client with each of the options. */
   constructor(prefix: string, options: readonly ClientOptions[]) {
     this.#prefix = prefix;
-    this.#options = options;
+    this.#options = options.map((each) => ({ ...GENEROUS_TIMEOUT, ...each }));
     this.renewClients();
 
     for (const index of options.keys()) {
@@ -82,6 +86,7 @@ export class ClientLoad {
   async #repeat(name: string, activity: () => Promise<void>): Promise<void> {
     this.#progress.set(name, 0);
     try {
+      await (this.#warmUp = this.#warmUp.then(activity));
       while (!this.#isStopped && this.failures.length === 0) {
         await activity();
         this.#progress.set(name, (this.#progress.get(name) ?? 0) + 1);
@@ -121,7 +126,7 @@ export class ClientLoad {
   }
 
   async #incrementUnderLock(client: Client, key: string): Promise<void> {
-    const lock = await client.lock(key, { waitMs: LOCK_WAIT_MS });
+    const lock = await client.lock(key, LOCK_OPTIONS);
     if (this.#isLockHeld) {
       throw new Error("Two workers hold the lock");
     }

@@ -1,5 +1,5 @@
 // A paused node resumes only after the calls have succeeded without it. These tests therefore need
-// no limits on time: a call that waits for that node fails at its own timeout.
+// no limits on time: a call that waits for that node stops the progress that they await.
 import { setTimeout } from "node:timers/promises";
 import { type ClientOptions, createClient } from "@dnd/client";
 import { type NodeProcess, startCluster, uuidV7, waitUntil, waitUntilSettled } from "@dnd/harness";
