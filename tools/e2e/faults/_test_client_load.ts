@@ -4,7 +4,8 @@ import { setTimeout } from "node:timers/promises";
 import { type Client, type ClientOptions, createClient } from "@dnd/client";
 import { DEADLINE_MS, GENEROUS_TIMEOUT, sample, waitUntil } from "@dnd/harness";
 
-const CALLS_PER_STEP = 3;
+/** The first of them may have begun before the step. */
+const CALLS_PER_STEP = 2;
 const MIN_RIVALS_TURN_MS = 100;
 const MAX_RIVALS_TURN_MS = 2_000;
 
@@ -32,7 +33,7 @@ export class ClientLoad {
   readonly #options: readonly ClientOptions[];
   readonly #clients: Client[] = [];
   readonly #workers: Promise<void>[] = [];
-  /** The number of successes of each activity. Workers that contend for a key share one. */
+  /** The number of successes of each worker. */
   readonly #progress = new Map<string, number>();
   /** Workers start one by one. On a busy machine, their hedges would overload a cold cluster. */
   #warmUp: Promise<void> = Promise.resolve();
@@ -55,7 +56,8 @@ export class ClientLoad {
       };
       for (const [name, activity] of Object.entries(activities)) {
         const currentClient = () => this.#clients.at(index - options.length) as Client;
-        this.#workers.push(this.#repeat(name, () => activity(currentClient(), prefix + name)));
+        const call = () => activity(currentClient(), prefix + name);
+        this.#workers.push(this.#repeat(`${name} of client ${index}`, call));
       }
     }
   }
@@ -65,7 +67,7 @@ export class ClientLoad {
     this.#clients.push(...this.#options.map((options) => createClient(options)));
   }
 
-  /** Waits until every activity has succeeded a few more times, or a call has failed. */
+  /** Waits until every worker has begun and completed a call, or a call has failed. */
   async awaitProgress(): Promise<void> {
     const start = new Map(this.#progress);
     const hasAdvanced = ([name, count]: [string, number]) =>
