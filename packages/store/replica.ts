@@ -24,8 +24,14 @@
  */
 export { BufferRing } from "./buffer_ring.ts";
 export { prependChecksum, verifyChecksum } from "./checksum.ts";
-export { compareKeys, successorOf } from "./database.ts";
-export { Clock, type ClockEvents, type ClockOptions, RESOLUTION_MS } from "./model/clock.ts";
+export { successorOf } from "./database.ts";
+export {
+  Clock,
+  type ClockEvents,
+  type ClockOptions,
+  type ClockReading,
+  RESOLUTION_MS,
+} from "./model/clock.ts";
 export { createEntry, type NewEntryOptions, supersedes } from "./model/entry.ts";
 export {
   hasValue,

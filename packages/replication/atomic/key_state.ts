@@ -6,6 +6,7 @@ import {
   assertInvariant,
   ballotOf,
   type Clock,
+  type ClockReading,
   compareVersions,
   derivedVersion,
   isLive,
@@ -109,18 +110,25 @@ export class KeyState {
 
   /** Applies an update, as of now. */
   update(request: UpdateRequest): CommandResult {
-    this.readClock();
+    KeyState.readClock([this]);
     return this.apply(request);
   }
 
-  /** Judges whether the value has expired. That holds for all changes until the next call. */
-  readClock(): void {
-    const { clock } = this;
+  /**
+   * Judges whether the values have expired, and fixes the time from which TTLs count. That holds
+   * for all changes until the next call. The keys share one moment, or a transaction could see a
+   * record outlive the index key that was written with it.
+   */
+  static readClock(states: readonly KeyState[]): void {
+    const time = (states[0] as KeyState).clock.read();
     // If two clocks disagree, start a TTL at the later time. The value, which may be a lock, then
     // lasts for its whole TTL by either clock.
-    const now = Math.max(this.#now, Math.floor(clock.latest()));
-    this.#visible = stateForUpdate(this.#replaced, clock);
-    this.#now = notBeforeExpiry(now, this.#visible, clock);
+    let now = Math.floor(time.latest);
+    for (const state of states) {
+      state.#visible = stateForUpdate(state.#replaced, time);
+      now = notBeforeExpiry(Math.max(now, state.#now), state.#visible, time);
+    }
+    states.forEach((state) => (state.#now = now));
   }
 
   /** Applies a change. If that writes, the result gets a version of its own. */
@@ -187,11 +195,11 @@ export class KeyState {
  * on replicas whose clocks are slightly ahead. An expiry time further in the future points to a
  * wrong clock, and is ignored, because it would lengthen the next TTL by that clock's error.
  */
-function notBeforeExpiry(now: number, state: Entry | undefined, clock: Clock): number {
+function notBeforeExpiry(now: number, state: Entry | undefined, time: ClockReading): number {
   if (state?.expiresAt === undefined || state.value !== undefined || state.expiresAt <= now) {
     return now;
   }
-  return state.expiresAt <= clock.latest() + RESOLUTION_MS ? state.expiresAt : now;
+  return state.expiresAt <= time.latest + RESOLUTION_MS ? state.expiresAt : now;
 }
 
 /**

@@ -46,6 +46,14 @@ export interface ClockEvents {
   step: [stepMs: number];
 }
 
+/** The times of a {@linkcode Clock} at one moment, for work that must not see time pass. */
+export interface ClockReading {
+  earliest: number;
+  latest: number;
+  confirmed: number;
+  lastConfirmedAt: number;
+}
+
 /** The bounds of a peer's wall clock minus the local monotonic clock. */
 interface Interval {
   minOffsetMs: number;
@@ -206,6 +214,12 @@ export class Clock extends IsolatingEmitter<ClockEvents> {
     return offsetMs === undefined
       ? 0
       : Math.min(earliest, Math.floor(performance.now() + offsetMs));
+  }
+
+  read(): ClockReading {
+    const { lastConfirmedAt } = this;
+    const confirmed = this.confirmed();
+    return { lastConfirmedAt, confirmed, earliest: this.earliest(), latest: this.latest() };
   }
 
   /**

@@ -12,7 +12,7 @@
 // A replica that has an older value with a longer life removes the mark. Degraded writes never set
 // it, and of the atomic updates only an increment at `w=one` does.
 import type { Entry, EntryHeader } from "@dnd/protocol";
-import { AGREEMENT_MS, type Clock, RESOLUTION_MS } from "./clock.ts";
+import { AGREEMENT_MS, type Clock, type ClockReading, RESOLUTION_MS } from "./clock.ts";
 import { hasValue, tombstoneOf } from "./header.ts";
 import { versionTime } from "./version.ts";
 
@@ -41,14 +41,14 @@ export function applyExpiry<T extends Entry | EntryHeader>(record: T, now: numbe
  */
 export function stateForUpdate<T extends Entry | EntryHeader>(
   record: T | undefined,
-  clock: Clock,
+  time: ClockReading,
 ): T | Entry | undefined {
   if (record?.expiresAt === undefined) {
     return record;
   }
 
-  const predatesDoubt = versionTime(record.version) <= clock.lastConfirmedAt + RESOLUTION_MS;
-  return applyExpiry(record, predatesDoubt ? clock.confirmed() : clock.earliest());
+  const predatesDoubt = versionTime(record.version) <= time.lastConfirmedAt + RESOLUTION_MS;
+  return applyExpiry(record, predatesDoubt ? time.confirmed : time.earliest);
 }
 
 /** Whether a record exists, and is neither a tombstone nor expired by `now`. */

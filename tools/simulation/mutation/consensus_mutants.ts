@@ -215,8 +215,8 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: the commands of a batch see the same state": {
     file: "replication/atomic/key_state.ts",
-    original: "stateForUpdate(this.#replaced, clock)",
-    replacement: "stateForUpdate(this.#initial, clock)",
+    original: "stateForUpdate(state.#replaced, time)",
+    replacement: "stateForUpdate(state.#initial, time)",
     caughtBy: "rolling-restart",
   },
   "consensus: a precondition compares the ballot too": {
@@ -233,8 +233,8 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a lease begins before the previous one ends": {
     file: "replication/atomic/key_state.ts",
-    original: "notBeforeExpiry(now, this.#visible, clock)",
-    replacement: "now",
+    original: "notBeforeExpiry(Math.max(now, state.#now), state.#visible, time)",
+    replacement: "Math.max(now, state.#now)",
     caughtBy: "lease-after-early-expiry",
   },
   "consensus: a proposal inherits a short tombstone": {

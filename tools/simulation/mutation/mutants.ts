@@ -133,8 +133,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "an update goes by the faster of two clocks": {
     file: "store/model/tombstone.ts",
-    original: "predatesDoubt ? clock.confirmed() : clock.earliest()",
-    replacement: "clock.now()",
+    original: "predatesDoubt ? time.confirmed : time.earliest",
+    replacement: "time.latest",
     caughtBy: "two-clocks-disagree",
   },
   "the grace period of a backdated delete is not restarted": {
@@ -467,7 +467,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "update: expiry is judged as by a read": {
     file: "store/model/tombstone.ts",
-    original: "predatesDoubt ? clock.confirmed() :",
+    original: "predatesDoubt ? time.confirmed :",
     replacement: "",
     caughtBy: "standalone-step-30s",
   },
@@ -479,8 +479,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "update: a value counts as written before a step once the confirmed time has passed it": {
     file: "store/model/tombstone.ts",
-    original: "clock.lastConfirmedAt",
-    replacement: "clock.confirmed()",
+    original: "time.lastConfirmedAt",
+    replacement: "time.confirmed",
     caughtBy: "standalone-step-30s",
   },
   "a read-modify-write is versioned like an unconditional write": {

@@ -3,7 +3,7 @@ import { atIndex, DndError } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import { MAX_DECISION_BYTES } from "../../paxos/transaction.ts";
 import type { UpdateRequest } from "../change.ts";
-import type { CommandResult, KeyState } from "../key_state.ts";
+import { type CommandResult, KeyState } from "../key_state.ts";
 
 /**
  * The limit on the new values of a transaction, which must fit into its record, and on its results.
@@ -42,7 +42,7 @@ export type KeyStates = ReadonlyMap<string, KeyState>;
 export function evaluateSteps(request: TransactionRequest, states: KeyStates): CommandResult {
   const ownStates = request.keys.map((key) => states.get(key) as KeyState);
   const undos = ownStates.map((state) => state.checkpoint());
-  ownStates.forEach((state) => state.readClock());
+  KeyState.readClock(ownStates);
   const [first] = ownStates as [KeyState];
   const fail = (status: CommandResult["status"], error: unknown, index: number): CommandResult => {
     undos.forEach((undo) => undo());

@@ -104,7 +104,7 @@ function stepsOf<T>(
 
   try {
     const found = states.map((state) => state.found);
-    const now = states.reduce((latest, state) => Math.max(latest, state.now), 0);
+    const { now } = states[0] as KeyState;
     const { changes, result } = change(found, now);
     const writes = Array.from(changes, ([key, { next, leavesTombstone }]) =>
       toStep(key, () => ({ next, leavesTombstone, result: undefined })),
