@@ -1,5 +1,7 @@
-// Tells an application of its degraded answers. Some results cannot carry the mark themselves, such
-// as the value of `get()` or an absent key, and an adapter's host never looks at it.
+// Tells an application of its degraded answers. An adapter's host never looks at the mark, and a
+// result that cannot carry it, such as the value of `get()`, is refused unless a level was named.
+import { DndError } from "./errors.ts";
+import type { Degradable, Item } from "./results.ts";
 
 const WARNING_INTERVAL_MS = 60_000;
 
@@ -14,11 +16,46 @@ export interface DegradedAnswer {
 /** The option that `createClient()` and `createNode()` share. */
 export interface DegradedOptions {
   /**
-   * Is called for each degraded answer, before its caller gets it. That includes `get()`, an absent
-   * key, each operation of a batch, and the calls of adapters. An error that it throws is logged,
-   * and does not fail the call. Default: a warning, at most once a minute.
+   * Is called for each degraded answer, before its caller gets it. That includes an absent key,
+   * each operation of a batch, and the calls of adapters. An error that it throws is logged, and
+   * does not fail the call. Default: a warning, at most once a minute.
    */
   onDegraded?: ((answer: DegradedAnswer) => unknown) | undefined;
+}
+
+/**
+ * Returns the error for a degraded answer whose result could not say so.
+ *
+ * @param alternative the method whose result has the mark
+ */
+export function unmarkedAnswerError(subject: string, alternative: "entry" | "list"): DndError {
+  const message =
+    `${subject}no majority of the replicas is reachable, so the answer may be stale. To accept ` +
+    `that, pass r: "prefer-quorum", or use ${alternative}(), whose result says degraded`;
+  return new DndError("quorum-unavailable", message);
+}
+
+/**
+ * Yields the items of `entries()`, and marks those of a degraded page.
+ *
+ * @throws {DndError} `quorum-unavailable` at the end if a page was degraded, but had no item to say
+ * so, unless the caller has named a level
+ */
+export async function* markedItems<T>(
+  pages: AsyncIterable<Degradable & { items: Item<T>[] }>,
+  { namesLevel }: { namesLevel: boolean },
+): AsyncGenerator<Item<T>, void> {
+  let isDegraded = false;
+  let hasSaidSo = false;
+  for await (const { items, degraded } of pages) {
+    isDegraded ||= degraded === true;
+    hasSaidSo ||= degraded === true && items.length > 0;
+    yield* degraded === true ? items.map((item) => ({ ...item, degraded })) : items;
+  }
+
+  if (isDegraded && !hasSaidSo && !namesLevel) {
+    throw unmarkedAnswerError("Cannot list keys: ", "list");
+  }
 }
 
 /** Returns the function to call for each degraded answer. It never throws. */

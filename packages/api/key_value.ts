@@ -41,7 +41,7 @@ export type Updater<T> = (current: T | undefined) => T | Promise<T>;
  *
  * A key is 1 to 2,048 bytes of UTF-8, and keys sort in byte order. A method that fails rejects
  * with a {@linkcode DndError}. An unknown option, or one of the wrong type, gets the code
- * `invalid-argument`.
+ * `invalid-argument`. In a value that is read, an integer beyond the safe ones is a `JSON.rawJSON`.
  *
  * If a node fails or is slow, the HTTP client repeats a call on another, and a write still takes
  * effect only once. It does not repeat the deletes of `deletePrefix` if they may have been applied.
@@ -55,7 +55,12 @@ export interface KeyValue {
    */
   put(key: string, value: unknown, options?: PutOptions): Promise<WriteResult>;
 
-  /** Reads a value and decodes it by its content type. Returns undefined if the key is absent. */
+  /**
+   * Reads a value and decodes it by its content type. Returns undefined if the key is absent.
+   *
+   * @throws {DndError} `quorum-unavailable` if the answer would be degraded, because the result
+   * cannot say so, unless the call or the client names a level
+   */
   get<T = unknown>(key: string, options?: ReadOptions): Promise<T | undefined>;
 
   /** Reads a value with its version and other metadata. Returns undefined if the key is absent. */
@@ -91,9 +96,8 @@ export interface KeyValue {
    * a conflict, this client's updates of the key take turns, so a slow `fn` delays the others.
    * A key sustains one update in the time of a read, `fn` and a write.
    *
-   * The key keeps its media type. `fn` gets a number that JavaScript would round, such as an
-   * integer beyond the safe ones, as a `JSON.rawJSON`. That is stored again exactly, and arithmetic
-   * on it throws. Its property `rawJSON` has the digits.
+   * The key keeps its media type. `fn` gets every number that JavaScript would round as a
+   * `JSON.rawJSON`, and not only integers, so that it is stored again exactly.
    *
    * @throws {DndError} `conflict` if it gives up, because every attempt within the timeout has met
    * a conflict, or `timeout` if other updates of the key have left it no attempt
@@ -128,7 +132,12 @@ export interface KeyValue {
   list<T = unknown>(options: ListOptions & { values: true }): Promise<Page<T, ItemWithValue<T>>>;
   list<T = unknown>(options?: ListOptions): Promise<Page<T>>;
 
-  /** Iterates over all matching keys in key order, fetching one page at a time. */
+  /**
+   * Iterates over all matching keys in key order, fetching one page at a time.
+   *
+   * @throws {DndError} `quorum-unavailable` at the end if the answer is degraded, and had no item
+   * to say so, unless the call or the client names a level
+   */
   entries<T = unknown>(
     options: EntriesOptions & { values: true },
   ): AsyncIterableIterator<ItemWithValue<T>>;
@@ -170,6 +179,8 @@ export interface KeyValue {
    *
    * `fn` may see values that never existed together, but what it then returns or throws is
    * discarded. It must await all of its reads, and gets large numbers as that of `update()` does.
+   * While it runs, it can use this client or node only through `tx`: its other calls are refused,
+   * except in a browser, which cannot recognize them.
    *
    * @returns the result of `fn`
    * @throws {DndError} the error of a write that fails, whose `index` counts only the writes;
@@ -183,6 +194,9 @@ export interface KeyValue {
    * Streams changes until the signal aborts or the caller stops iterating. It may skip the
    * intermediate versions of a key. A `reset` means that changes may have been missed.
    * With `initial`, a watch first delivers the current keys, as a local copy needs.
+   *
+   * `return()` and `await using` end it at once, also while it waits. On Node.js, it is a
+   * `Readable` too, which `pipeline()` can destroy.
    */
   watch<T = unknown>(
     options: WatchOptions & { values: true; initial?: false },
@@ -225,6 +239,22 @@ export interface Transaction {
     options?: Pick<ReadOptions, "raw">,
   ): Promise<ItemWithValue<T> | undefined>;
   /**
+   * Lists a range at `quorum`: all of its keys, or exactly the first `limit`.
+   *
+   * The commit checks the key `guard`, and changes its version if the transaction writes anything.
+   * So of two transactions that list with one guard, the slower starts again. A write to the range
+   * that neither lists with that guard nor writes it goes unnoticed. The guard keeps its value, and
+   * is created as 0 if it is absent.
+   */
+  list<T = unknown>(
+    options: TransactionListOptions & { values: true },
+    protection: { guard: string },
+  ): Promise<Pick<Page<T, ItemWithValue<T>>, "items" | "cursor">>;
+  list<T = unknown>(
+    options: TransactionListOptions,
+    protection: { guard: string },
+  ): Promise<Pick<Page<T>, "items" | "cursor">>;
+  /**
    * Replaces a value and its media type. A key that the function has read keeps its expiry time,
    * unless `ttlMs` is given. With `ttlMs: null`, it never expires.
    */
@@ -237,6 +267,14 @@ export interface Transaction {
   patch(key: string, patch: unknown, options?: Omit<BatchPatch, "op" | "key" | "value">): void;
   /** Replaces or removes a TTL. The commit fails with `not-found` if the key is absent. */
   touch(key: string, options?: Omit<BatchTouch, "op" | "key">): void;
+}
+
+/** Options for `list()` in the function of `transact()`. */
+export interface TransactionListOptions extends Omit<EntriesOptions, "r" | keyof CallOptions> {
+  /**
+   * The `cursor` of a result that has reached its `limit`. The list continues after that result.
+   */
+  cursor?: string | undefined;
 }
 
 /** Options for `put()` in the function of `transact()`. */

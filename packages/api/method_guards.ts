@@ -2,9 +2,16 @@
 // they refuse the same calls, and a new method or option does not compile without its entry.
 import type { AdminApi } from "./admin/admin.ts";
 import { invalidArgument, mapOperations } from "./errors.ts";
-import type { KeyValue, TransactionOperation } from "./key_value.ts";
+import type { KeyValue, Transaction, TransactionOperation } from "./key_value.ts";
 import { checkArgument, checkOptions, type OptionTypes, type TypeName } from "./option_types.ts";
-import type { BatchOptions } from "./options.ts";
+import type { BatchOptions, CallOptions } from "./options.ts";
+import { alsoAsReadable, openStoppable } from "./stoppable_stream.ts";
+import {
+  checkOutsideTransact,
+  OUTSIDE_TRANSACT,
+  runInTransact,
+  runOutsideTransact,
+} from "./transact_scope.ts";
 
 type Methods = Omit<KeyValue & AdminApi, "close" | typeof Symbol.asyncDispose>;
 
@@ -114,23 +121,44 @@ const OPERATION_FIELDS: { [Each in TransactionOperation as Each["op"]]: OptionTy
 };
 
 /**
- * Makes each method of an object or a prototype check its arguments first. A call with an unknown
- * option, or with an argument of the wrong type, then rejects with `invalid-argument`.
+ * Makes each method of an object or a prototype check its call first. One with an unknown option,
+ * with an argument of the wrong type, or from the function of the same object's `transact()`, then
+ * rejects with `invalid-argument`. A stream can be left while it waits.
  */
-export function guardMethods(target: Methods): void {
+export function guardMethods(
+  target: Methods,
+  { isPrototype = false }: { isPrototype?: boolean } = {},
+): void {
   for (const [name, signature] of Object.entries<Signature>(SIGNATURES)) {
     const method = target[name as keyof Methods] as (...args: unknown[]) => unknown;
 
-    function guarded(this: unknown, ...args: unknown[]): unknown {
+    function guarded(this: object, ...args: unknown[]): unknown {
+      // The methods of a client also work without their `this`.
+      const store = isPrototype ? this : target;
       try {
+        checkOutsideTransact(store, name);
         checkCall(name, signature, args);
       } catch (error) {
         return signature.isStream === true ? failingStream(error) : fail(error);
+      }
+
+      if (signature.isStream === true) {
+        const [options] = args as [CallOptions | undefined];
+        const open = (signal: AbortSignal) =>
+          method.call(this, { ...options, signal }) as AsyncGenerator<unknown, void>;
+        const stream = openStoppable(open, options?.signal);
+        // Only a watch can wait without a limit.
+        return name === "watch" ? alsoAsReadable(stream) : stream;
+      }
+      if (name === "transact") {
+        const [fn] = args as Parameters<Methods["transact"]>;
+        args[0] = (tx: Transaction) => runInTransact(store, () => fn(tx));
       }
       return method.apply(this, args);
     }
     Object.assign(target, { [name]: guarded });
   }
+  Object.assign(target, { [OUTSIDE_TRANSACT]: runOutsideTransact });
 }
 
 /** Also removes a consistency level that the method does not need from `args`. */

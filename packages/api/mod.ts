@@ -51,14 +51,22 @@ export type {
 } from "./admin/cluster.ts";
 export { CLUSTER_TIME, type ClusterTimeSource, type TimeBounds } from "./cluster_time.ts";
 export { describeMemberState, ISSUE_CODES } from "./admin/cluster.ts";
-export { createDegradedReporter, type DegradedAnswer, type DegradedOptions } from "./degraded.ts";
+export {
+  createDegradedReporter,
+  type DegradedAnswer,
+  type DegradedOptions,
+  markedItems,
+  unmarkedAnswerError,
+} from "./degraded.ts";
 export type { ClusterEvent, History, TrafficSample } from "./admin/history.ts";
 export type { BusyKey, SlowOperation, Top } from "./admin/top.ts";
 export { BUCKETS_PER_PARTITION, hashKey, PARTITION_COUNT, SLOT_COUNT, slotOf } from "./key_hash.ts";
+export { compareKeys } from "./key_order.ts";
 export type {
   BatchOperation,
   KeyValue,
   Transaction,
+  TransactionListOptions,
   TransactionOperation,
   TransactionPutOptions,
   Updater,
@@ -156,22 +164,23 @@ export {
   UUID_V7_PATTERN,
 } from "./repeats.ts";
 export { checkOperationFields, guardMethods } from "./method_guards.ts";
+export {
+  type AsyncScope,
+  createAsyncScope,
+  OUTSIDE_TRANSACT,
+  type TransactExemption,
+} from "./transact_scope.ts";
 export { checkArgument, checkOptions, type OptionTypes } from "./option_types.ts";
 
 // The value codec.
-export {
-  decodeUtf8,
-  decodeValue,
-  decodeValueExactly,
-  encodePatch,
-  encodeValue,
-  isBytes,
-} from "./value/codec.ts";
+export { decodeUtf8, decodeValue, encodePatch, encodeValue, isBytes } from "./value/codec.ts";
 export {
   checkJsonDepth,
   findJsonError,
   hasInexactNumber,
   hasNumber,
+  keepLargeIntegers,
+  type RawNumbers,
   scanJson,
 } from "./value/json.ts";
 export { classifyText } from "./value/type_guess.ts";
@@ -210,7 +219,8 @@ export {
   type WireResult,
   writeEtag,
 } from "./wire/messages.ts";
-export { splitImportItem, splitLines } from "./wire/split_lines.ts";
+export { type ImportSource, readImportLines } from "./wire/import_source.ts";
+export { splitLines } from "./wire/split_lines.ts";
 export type {
   Changed,
   ChangeFunction,

@@ -1,6 +1,6 @@
 // The read and the conditional write behind `update()`, for the HTTP client and the embedded node.
 import {
-  decodeValueExactly,
+  decodeValue,
   hasCode,
   isBytes,
   isJsonType,
@@ -55,7 +55,7 @@ async function attemptUpdate<T>(
   const current =
     stored === undefined || raw === true
       ? stored
-      : { ...stored, value: decodeValueExactly(stored.value, stored.contentType) };
+      : { ...stored, value: decodeValue(stored.value, stored.contentType, { rawNumbers: "all" }) };
 
   const value = await awaitCaller(() => fn(current?.value as T | undefined));
   const typed = withContentType(value, { current, contentType });

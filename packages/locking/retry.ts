@@ -8,7 +8,13 @@
 // Only the calls that write a key take turns for it, because those that just read it cause each
 // other no conflict. A call that is made by the function of a call that has a turn takes none. It
 // would wait for that function, or for another that is waiting in the same way.
-import { type Conflict, type ConsistencyLevel, DndError, type RetryOptions } from "@dnd/api";
+import {
+  type Conflict,
+  type ConsistencyLevel,
+  createAsyncScope,
+  DndError,
+  type RetryOptions,
+} from "@dnd/api";
 import { Deadline, performance, Semaphore, sleep } from "@dnd/async";
 
 // The bounds of the backoff window. A conflicting write is over within a round trip, so the first
@@ -42,7 +48,7 @@ const turnsByStore = new WeakMap<object, Map<string, Turns>>();
  * Follows the function of an attempt that has a turn. Browsers cannot follow a function through
  * its awaits, and so cannot recognize a nested call. No call takes turns there.
  */
-const turnScope = createTurnScope();
+const turnScope = createAsyncScope<{ isRunning: boolean }>();
 
 /** A call that is repeated after each conflict. */
 export interface RetriedCall extends RetryOptions {
@@ -127,13 +133,6 @@ export function mustTakeTurn(store: object, key: string): boolean {
 
 function mayTakeTurns(): boolean {
   return turnScope !== undefined && turnScope.getStore()?.isRunning !== true;
-}
-
-/** The module is looked up instead of imported, so that bundlers for browsers never see it. */
-function createTurnScope() {
-  const runtime = (globalThis as { process?: Partial<NodeJS.Process> }).process;
-  const hooks = runtime?.getBuiltinModule?.("node:async_hooks");
-  return hooks && new hooks.AsyncLocalStorage<{ isRunning: boolean }>();
 }
 
 /** The caller's function may throw on a stale value, so the read never settles for a minority. */

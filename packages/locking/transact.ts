@@ -4,9 +4,14 @@
 //
 // Until that check, the function may have seen values that never existed together. So a function
 // that throws, or writes nothing, is checked as well, before its caller learns what it has done.
+//
+// A range has no version to check, so a key that the caller names, its *guard*, stands for it. A
+// list alone can show part of a transaction. But a read of a guard that such a transaction has
+// already changed waits for its end, and a read of the older guard fails the check.
 import {
   atIndex,
   DndError,
+  type EntriesOptions,
   hasCode,
   invalidArgument,
   type Item,
@@ -27,7 +32,9 @@ import {
 import type { RawItem } from "./own_writes.ts";
 import { Workspace } from "./workspace.ts";
 
-type Store = Pick<KeyValue, "entry" | "transaction">;
+type Store = Pick<KeyValue, "entry" | "transaction"> & {
+  entries<T>(options: EntriesOptions): AsyncIterable<Item<T>>;
+};
 
 /** What keys had at one moment. */
 type Snapshot = ReadonlyMap<string, RawItem | undefined>;
@@ -47,11 +54,30 @@ export function runTransact<R>(
   async function attemptOnce(attempt: Attempt): Promise<AttemptResult<R>> {
     const { callOptions, awaitCaller } = attempt;
     const snapshot = await readSnapshot(store, snapshotKeys, attempt);
-    const workspace = new Workspace(async (key) =>
-      snapshot.has(key)
-        ? snapshot.get(key)
-        : store.entry<Uint8Array>(key, { r, raw: true, ...callOptions() }).catch(rethrowUnapplied),
-    );
+    const workspace = new Workspace({
+      read: async (key) =>
+        snapshot.has(key)
+          ? snapshot.get(key)
+          : store
+              .entry<Uint8Array>(key, { r, raw: true, ...callOptions() })
+              .catch(rethrowUnapplied),
+      async *list(range) {
+        try {
+          for await (const item of store.entries<Uint8Array>({
+            ...range,
+            r,
+            raw: true,
+            ...callOptions(),
+          })) {
+            // This ends a long list once the time is up, as the timeout of `entries` is for a page.
+            callOptions();
+            yield item;
+          }
+        } catch (error) {
+          rethrowUnapplied(error);
+        }
+      },
+    });
 
     const outcome = await awaitCaller(() => workspace.run(fn)).finally(() => workspace.close());
     if (outcome.status === "fulfilled" && workspace.abandonedKey !== undefined) {
@@ -61,12 +87,13 @@ export function runTransact<R>(
           "written. Replace forEach(async ...) by for...of, or by await Promise.all()",
       );
     }
-    const writes = outcome.status === "fulfilled" ? workspace.writes : [];
+    const hasWrites = outcome.status === "fulfilled" && workspace.writes.length > 0;
+    const writes = hasWrites ? [...workspace.writes, ...workspace.guardWrites()] : [];
     const keys = [...workspace.versions.keys()];
-    snapshotKeys = writes.length === 0 ? keys : [];
+    snapshotKeys = hasWrites ? [] : keys;
 
     const wereReadTogether = keys.length <= 1 || keys.every((key) => snapshot.has(key));
-    if (writes.length > 0 || !wereReadTogether) {
+    if (hasWrites || workspace.hasListed || !wereReadTogether) {
       const writtenKeys = new Set(writes.map(({ key }) => key));
       const findBusyKey = () =>
         keys.find((key) => writtenKeys.has(key) && mustTakeTurn(store, key));

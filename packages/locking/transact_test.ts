@@ -27,6 +27,10 @@ class ModelNode {
     return { key, version: this.#versionOf(key), contentType: "text/plain" } as ItemWithValue<T>;
   }
 
+  entries(): never {
+    throw new Error("These tests list nothing");
+  }
+
   async transaction(operations: readonly TransactionOperation[]): Promise<never[]> {
     await this.work(REQUEST_MS);
     const index = operations.findIndex(

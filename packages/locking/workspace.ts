@@ -2,21 +2,31 @@
 // decoded for each read, so that a change to an object that was read or put has no hidden effect.
 import {
   checkArgument,
+  checkKeyText,
   checkOperationFields,
   checkOptions,
-  decodeValueExactly,
+  decodeValue,
   encodePatch,
   encodeValue,
   invalidArgument,
+  type Item,
   type ItemWithValue,
   type Transaction,
+  type TransactionListOptions,
   type TransactionPutOptions,
 } from "@dnd/api";
 import { nextIteration } from "@dnd/async";
+import { checkListOptions, listWithOwnWrites, type Range } from "./own_range.ts";
 import { afterWrite, type RawItem, type Write } from "./own_writes.ts";
 
-/** A node takes `keepTtl` only with a precondition. No key has this version, so this one holds. */
+/** No key has this version. A node takes `keepTtl` only with a precondition, and this one holds. */
 const NO_VERSION = "none";
+
+/** How a workspace reads what is stored. Values are bytes. */
+export interface StoredKeys {
+  read(key: string): Promise<RawItem | undefined>;
+  list(range: Range): AsyncIterable<RawItem>;
+}
 
 /** The private workspace of one attempt. */
 export class Workspace {
@@ -30,6 +40,7 @@ export class Workspace {
     get: async <T>(key: string, options?: { raw?: boolean }) =>
       (await this.#entry<T>(key, options))?.value,
     entry: (key, options) => this.#entry(key, options),
+    list: ((options, protection) => this.#list(options, protection)) as Transaction["list"],
     put: (key, value, options) => this.#put(key, value, options),
     delete: (key, options) => void this.#add({ op: "delete", key }, options),
     increment: (key, options) => void this.#add({ op: "increment", key }, options),
@@ -37,7 +48,13 @@ export class Workspace {
       void this.#add({ op: "patch", key, value: encodePatch(patch) }, options),
     touch: (key, options) => void this.#add({ op: "touch", key }, options),
   };
-  readonly #readStored: (key: string) => Promise<RawItem | undefined>;
+  readonly #stored: StoredKeys;
+  /** The stored state of each key that guards a list. */
+  readonly #guards = new Map<string, RawItem | undefined>();
+  /** The version at which a list has first shown each key. It is checked if the key is used. */
+  readonly #listedVersions = new Map<string, string>();
+  /** The one read of each key's stored state. */
+  readonly #storedReads = new Map<string, Promise<RawItem | undefined>>();
   /** The result of each key's latest read. */
   readonly #reads = new Map<string, Promise<RawItem | undefined>>();
   /** The writes of each key that its latest read does not include. */
@@ -46,9 +63,24 @@ export class Workspace {
   /** `ended` lasts from the end of the function until `close`. */
   #state: "running" | "ended" | "closed" = "running";
 
-  /** @param readStored returns a key's stored bytes */
-  constructor(readStored: (key: string) => Promise<RawItem | undefined>) {
-    this.#readStored = readStored;
+  constructor(stored: StoredKeys) {
+    this.#stored = stored;
+  }
+
+  /** Whether the function has listed, which is never as of the same moment as its other reads. */
+  get hasListed(): boolean {
+    return this.#guards.size > 0;
+  }
+
+  /** Returns the writes that give a new version to each guard that the function has not written. */
+  guardWrites(): Write[] {
+    const writtenKeys = new Set(this.writes.map(({ key }) => key));
+    return Array.from(this.#guards)
+      .filter(([key]) => !writtenKeys.has(key))
+      .map(([key, item]) => {
+        const content = item?.value ? encodeValue(item.value, item.contentType) : encodeValue(0);
+        return { op: "put", key, ...content, keepTtl: true, ifNoneMatch: NO_VERSION };
+      });
   }
 
   /** Calls the caller's function. It never rejects. */
@@ -83,15 +115,43 @@ export class Workspace {
     this.#checkIsOpen(key);
     checkOptions("a read in transact()", options, { raw: "a boolean" });
 
+    const item = await this.#whileInFlight(key, this.#read(key));
+    return item && (decodeItem(item, options) as ItemWithValue<T>);
+  }
+
+  async #list(options: TransactionListOptions, protection: { guard: string }) {
+    checkListOptions(options, protection);
+    const { guard } = protection;
+    checkKeyText(guard);
+    this.#checkIsOpen(guard);
+
+    const page = await this.#whileInFlight(guard, this.#listGuarded(options, guard));
+    const items = page.items.map(({ value, ...item }) =>
+      options.values === true ? decodeItem({ ...item, value }, options) : item,
+    );
+    return { ...page, items };
+  }
+
+  async #listGuarded(options: TransactionListOptions, guard: string) {
+    // Read the guard first. In the other order, a transaction could change the range and the guard
+    // between the two reads, and the check would pass.
+    this.#guards.set(guard, await this.#readAndRecord(guard));
+
+    const page = await listWithOwnWrites(options, {
+      writtenKeys: new Set(this.writes.map(({ key }) => key)),
+      listStored: (range) => this.#stored.list(range),
+      readOwn: (key) => this.#read(key),
+    });
+    for (const { key, version } of page.items.filter((item) => item.version !== "")) {
+      this.#listedVersions.getOrInsert(key, version);
+    }
+    return page;
+  }
+
+  #whileInFlight<T>(key: string, reading: Promise<T>): Promise<T> {
     const read = { key };
     this.#readsInFlight.add(read);
-    const item = await this.#read(key).finally(() => this.#readsInFlight.delete(read));
-    if (item === undefined) {
-      return undefined;
-    }
-    const bytes = new Uint8Array(item.value ?? []);
-    const value = options?.raw === true ? bytes : decodeValueExactly(bytes, item.contentType);
-    return { ...item, value: value as T };
+    return reading.finally(() => this.#readsInFlight.delete(read));
   }
 
   /** Returns a key's state after the writes so far. It reads the store at most once. */
@@ -107,12 +167,17 @@ export class Workspace {
     return read;
   }
 
-  async #readAndRecord(key: string): Promise<RawItem | undefined> {
-    const item = await this.#readStored(key);
-    if (this.#state !== "closed") {
-      this.versions.set(key, item?.version ?? null);
-    }
-    return item;
+  #readAndRecord(key: string): Promise<RawItem | undefined> {
+    return this.#storedReads.getOrInsertComputed(key, async () => {
+      const item = await this.#stored.read(key);
+      // If a list has shown another version, the function has seen two, so the check must fail.
+      const version = item?.version ?? null;
+      const isRepeatable = (this.#listedVersions.get(key) ?? version) === version;
+      if (this.#state !== "closed") {
+        this.versions.set(key, isRepeatable ? version : NO_VERSION);
+      }
+      return item;
+    });
   }
 
   #put(key: string, value: unknown, options: TransactionPutOptions = {}): void {
@@ -123,7 +188,7 @@ export class Workspace {
       { op: "put", key, ...content },
       { ...options, ttlMs: ttlMs ?? undefined },
     );
-    if (ttlMs === undefined && this.#reads.has(key)) {
+    if (ttlMs === undefined && (this.#reads.has(key) || this.#listedVersions.has(key))) {
       Object.assign(write, { keepTtl: true, ifNoneMatch: options.ifNoneMatch ?? NO_VERSION });
     }
   }
@@ -134,6 +199,12 @@ export class Workspace {
     checkArgument(`options of ${op}() in transact()`, options, "an object");
     const write = { ...options, ...fields };
     checkOperationFields(write);
+
+    // The write may derive from a listed value, which others can change without the guard.
+    const listedVersion = this.#listedVersions.get(key);
+    if (listedVersion !== undefined) {
+      this.versions.getOrInsert(key, listedVersion);
+    }
 
     this.writes.push(write);
     this.#unread.getOrInsert(key, []).push(write);
@@ -153,4 +224,10 @@ export class Workspace {
       );
     }
   }
+}
+
+function decodeItem(item: RawItem, { raw = false }: { raw?: boolean | undefined } = {}): Item {
+  const bytes = new Uint8Array(item.value ?? []);
+  const value = raw ? bytes : decodeValue(bytes, item.contentType, { rawNumbers: "all" });
+  return { ...item, value };
 }

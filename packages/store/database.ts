@@ -1,6 +1,6 @@
 // The interface to the storage engine: sorted rows, atomic writes, and reports of lost data.
 // `leveldb/` implements it, so that the code in `storage/` does not depend on LevelDB's files.
-import type { DndError } from "@dnd/api";
+import { compareKeys, type DndError } from "@dnd/api";
 import type { Pacer, TaskList, WorkContext } from "@dnd/async";
 import { prependChecksum, verifyChecksum } from "./checksum.ts";
 import type { Health } from "./model/health.ts";
@@ -195,16 +195,6 @@ export interface Recovery {
 /** Returns the smallest string that sorts after `name`, for resuming a scan. */
 export function successorOf(name: string): string {
   return `${name}\0`;
-}
-
-const SURROGATE = /[\ud800-\udfff]/;
-
-/** Compares two strings by their UTF-8 bytes, as rows are sorted. JavaScript's `<` uses UTF-16. */
-export function compareKeys(left: string, right: string): number {
-  if (SURROGATE.test(left) || SURROGATE.test(right)) {
-    return Buffer.compare(Buffer.from(left), Buffer.from(right));
-  }
-  return left < right ? -1 : Number(left > right);
 }
 
 /** Selects keys, and their order. Keys are compared by their UTF-8 bytes. */

@@ -22,6 +22,7 @@ const CLIENT_OPTIONS: Record<Exclude<keyof ClientOptions, "inOrder">, true> = {
 const TRANSACTION_METHODS: Record<keyof Transaction, true> = {
   get: true,
   entry: true,
+  list: true,
   put: true,
   delete: true,
   increment: true,

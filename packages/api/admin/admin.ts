@@ -1,6 +1,7 @@
 import type { DndErrorCode, WriteOutcome } from "../errors.ts";
 import type { CallOptions, ConsistencyLevel } from "../options.ts";
 import type { ExportLine } from "../wire/export_format.ts";
+import type { ImportSource } from "../wire/import_source.ts";
 import type { ClusterInfo, KeyDiagnostics, Readiness, Ring } from "./cluster.ts";
 import type { History } from "./history.ts";
 import type { Top } from "./top.ts";
@@ -43,15 +44,16 @@ export interface AdminApi {
 
   /**
    * Stores the lines of an export as new writes, and lists the lines that fail in the result.
+   * The source is a file as a stream of bytes or text, such as `createReadStream(path)`, or a
+   * sequence of entries or lines.
+   *
    * `timeoutMs` applies to each chunk of up to 1,000 lines. The import slows down while the
    * cluster is overloaded, so the HTTP client allows a chunk at least two minutes by default.
    *
-   * @throws {DndError} `invalid-argument` for a damaged export; earlier lines may be stored
+   * @throws {DndError} `invalid-argument` for a damaged export, or bytes that are not UTF-8;
+   * earlier lines may be stored
    */
-  import(
-    lines: Iterable<ExportLine | string> | AsyncIterable<ExportLine | string>,
-    options?: ImportOptions,
-  ): Promise<ImportResult>;
+  import(source: ImportSource, options?: ImportOptions): Promise<ImportResult>;
 
   /**
    * Founds a cluster on a node that has seeds, once all of them have answered, and waits until the

@@ -11,6 +11,7 @@ import { testDeletePrefix, testKeys, testListing } from "./keys.ts";
 import { testLocks } from "./locks.ts";
 import { assertRejectsWith, dnd, setSubject } from "./subject.ts";
 import { testTransact, testTransactions } from "./transactions.ts";
+import { testTransactList, testTransactScope } from "./transact_ranges.ts";
 import { testIncrement, testPatch, testUpdate } from "./updates.ts";
 import { testValidation } from "./validation.ts";
 import { testValues } from "./values.ts";
@@ -48,6 +49,8 @@ export function keyValueContract(name: string, open: () => Promise<KeyValue>): v
     describe("batch()", testBatches);
     describe("transaction()", testTransactions);
     describe("transact()", testTransact);
+    describe("other calls in transact()", testTransactScope);
+    describe("tx.list()", testTransactList);
     describe("watch()", testWatches);
 
     // These tests close the shared instance, so they must come last.

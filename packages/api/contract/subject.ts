@@ -1,11 +1,15 @@
 // What the tests of the contract share.
 import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { DndError, type DndErrorCode } from "../errors.ts";
 import type { BatchOperation, KeyValue } from "../key_value.ts";
 import type { BatchOptions } from "../options.ts";
 
 export const MINUTE_MS = 60_000;
 export const JSON_TEXT = { contentType: "application/json" };
+
+/** Runs a function as another caller would, also from the function of `transact()`. */
+export const outsideTransact: <T>(fn: () => T) => T = AsyncLocalStorage.snapshot();
 
 /** The implementation under test. Mocha runs one suite at a time, and each sets it at its start. */
 export let dnd: KeyValue;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Transaction, TransactionOperation, TransactionPutOptions } from "../key_value.ts";
-import { assertRejectsWith, dnd, JSON_TEXT, MINUTE_MS } from "./subject.ts";
+import { assertRejectsWith, dnd, JSON_TEXT, MINUTE_MS, outsideTransact } from "./subject.ts";
 
 /** Operations that fail on a key whose value is 1, with the code and the status of each. */
 const FAILURES: [Partial<TransactionOperation>, string, number][] = [
@@ -44,6 +44,16 @@ export function testTransactions(): void {
     assert.equal(increment?.value, 3);
     assert.equal(deletion?.existed, true);
     assert.equal(await dnd.get(b), undefined);
+  });
+
+  it("gives the keys with one TTL the same expiry time", async () => {
+    const keys = Array.from({ length: 1000 }, (_, index) => `transaction/ttl/${index}`);
+
+    await dnd.transaction(keys.map((key) => ({ op: "put", key, value: 1, ttlMs: MINUTE_MS })));
+
+    const items = await Array.fromAsync(dnd.entries({ prefix: "transaction/ttl/" }));
+    assert.equal(items.length, keys.length);
+    assert.equal(new Set(items.map(({ expiresAt }) => expiresAt)).size, 1);
   });
 
   it("applies nothing if an operation fails or is invalid, and names it", async () => {
@@ -101,7 +111,9 @@ export function testTransact(): void {
   it("starts again if a key that it has only read, and found absent, is created", async () => {
     await dnd.transact(async (tx) => {
       const source = await tx.get("transact/source");
-      await dnd.put("transact/source", "new", { ifMatch: null }).catch(() => {});
+      await outsideTransact(() => dnd.put("transact/source", "new", { ifMatch: null })).catch(
+        () => {},
+      );
       tx.put("transact/copy", source ?? "absent");
     });
 
@@ -117,7 +129,9 @@ export function testTransact(): void {
         callCount++;
         const first = await tx.get(a);
         // Every attempt meets a write, which a reader must still get past.
-        await dnd.transaction([a, b].map((key) => ({ op: "increment", key })));
+        await outsideTransact(() =>
+          dnd.transaction([a, b].map((key) => ({ op: "increment", key }))),
+        );
         const seen = `${String(first)} ${String(await tx.get(b))}`;
         return ending === "returns" ? seen : Promise.reject(new Error(seen));
       });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Conflict, Preconditions } from "../options.ts";
-import { assertRejectsWith, dnd, JSON_TEXT, MINUTE_MS } from "./subject.ts";
+import { assertRejectsWith, dnd, JSON_TEXT, MINUTE_MS, outsideTransact } from "./subject.ts";
 
 const decode = (bytes: unknown) => new TextDecoder().decode(bytes as Uint8Array);
 
@@ -281,7 +281,8 @@ export function testUpdate(): void {
     const reports: [number, string, boolean][] = [];
     const onConflict = ({ attempt, key, elapsedMs }: Conflict) =>
       reports.push([attempt, key, elapsedMs > 0]);
-    const interfere = async () => reports.length < 2 && (await dnd.increment(key));
+    const interfere = async () =>
+      reports.length < 2 && (await outsideTransact(() => dnd.increment(key)));
 
     await dnd.update(key, () => interfere().then(() => 0), { onConflict });
     const ofUpdate = reports.splice(0);
@@ -304,7 +305,8 @@ export function testUpdate(): void {
 
     await dnd.update("update/spelling", (numbers) => numbers);
 
-    assert.deepEqual(await dnd.get("update/spelling"), [1.5, 2000, 0, 2 ** 53]);
+    const stored = await dnd.get("update/spelling", { raw: true }).then(decode);
+    assert.equal(stored, "[1.5,2000,0,9007199254740992]");
   });
 
   it("times out while the function is still running", async () => {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import type { Item } from "../results.ts";
 import { assertRejectsWith, dnd, JSON_TEXT } from "./subject.ts";
 
 const JSON_TYPE = "application/json";
@@ -79,6 +80,49 @@ export function testValues(): void {
       assert.deepEqual([...(change.value ?? [])], [...bytes]);
       break;
     }
+  });
+
+  it("returns an integer that would be rounded as one object, from every method", async () => {
+    // JavaScript prints the second id as it is written, although it cannot hold it.
+    for (const digits of ["1234567890123456789", "-1234567890123456800"]) {
+      const key = `large/${digits}`;
+      const { watchCursor } = await dnd.list({ watch: true });
+      await dnd.put(key, `{"id":${digits},"n":1}`, JSON_TEXT);
+      await using changes = dnd.watch({ key, values: true, after: watchCursor });
+
+      const values = [
+        ((await changes.next()).value as Item).value,
+        await dnd.get(key),
+        (await dnd.entry(key))?.value,
+        (await dnd.list({ prefix: key, values: true })).items[0]?.value,
+        (await Array.fromAsync(dnd.entries({ prefix: key, values: true })))[0]?.value,
+        (await dnd.batch([{ op: "get", key }]))[0]?.item?.value,
+        (await dnd.transaction([{ op: "get", key }]))[0]?.item?.value,
+        (await dnd.patch(key, { n: 2 })).value,
+        (await dnd.batch([{ op: "patch", key, value: { n: 3 } }]))[0]?.value,
+        (await dnd.transaction([{ op: "patch", key, value: { n: 4 } }]))[0]?.value,
+        (await dnd.update(key, (value) => value)).value,
+        await dnd.transact((tx) => tx.get(key)),
+      ] as { id: unknown }[];
+
+      const ids = [...new Set(values.map(({ id }) => id))];
+      assert.equal(JSON.stringify(ids), `[${digits}]`);
+      assert.ok(JSON.isRawJSON(ids[0]));
+      await dnd.put(key, { ...values[1], n: 5 });
+      const stored = await dnd.get<Uint8Array>(key, { raw: true });
+      assert.equal(new TextDecoder().decode(stored), `{"id":${digits},"n":5}`);
+    }
+  });
+
+  it("returns all other numbers as numbers", async () => {
+    await dnd.put(
+      "value",
+      '[9007199254740991, 1e30, 0.12345678901234567890, "9007199254740993"]',
+      JSON_TEXT,
+    );
+
+    const expected = [Number.MAX_SAFE_INTEGER, 1e30, 0.12345678901234568, "9007199254740993"];
+    assert.deepEqual(await dnd.get("value"), expected);
   });
 
   it("rejects a value that cannot be encoded without loss", async () => {

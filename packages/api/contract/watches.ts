@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { Readable, Writable } from "node:stream";
+import { pipeline } from "node:stream/promises";
 import type { Change } from "../results.ts";
 import { dnd } from "./subject.ts";
 
@@ -25,6 +27,50 @@ export function testWatches(): void {
       key: "replay/a",
       version: deletion.version,
     });
+  });
+
+  for (const initial of [false, true]) {
+    it(`ends when it is disposed while it waits, with initial: ${initial}`, async () => {
+      const changes = dnd.watch({ key: "never-written", initial });
+      if (initial) {
+        await changes.next();
+      }
+      const waiting = changes.next();
+      // A round trip gives the watch time to connect.
+      await dnd.list();
+
+      await changes[Symbol.asyncDispose]();
+
+      assert.equal((await waiting).done, true);
+    });
+  }
+
+  it("ends a pipeline whose reader has left", async () => {
+    for (const isWrapped of [false, true]) {
+      const changes = dnd.watch({ key: "never-written" });
+      const reader = new Writable({ objectMode: true });
+      const piping = pipeline(isWrapped ? Readable.from(changes) : changes, reader);
+      await dnd.list();
+
+      reader.destroy();
+
+      await assert.rejects(piping, { code: "ERR_STREAM_PREMATURE_CLOSE" });
+    }
+  });
+
+  it("lets a pipeline end without an error when its signal aborts", async () => {
+    const stop = new AbortController();
+    const types: string[] = [];
+    const changes = dnd.watch({ key: "never-written", initial: true, signal: stop.signal });
+
+    await pipeline(changes, async (source) => {
+      for await (const { type } of source) {
+        types.push(type);
+        stop.abort();
+      }
+    });
+
+    assert.deepEqual(types, ["synced"]);
   });
 
   it("continues with live changes after the replay", async () => {

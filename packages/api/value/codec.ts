@@ -2,7 +2,14 @@
 // in order to converge, so readers cannot rely on validation, and one malformed value must not
 // break every list that contains it.
 import { DndError, invalidArgument } from "../errors.ts";
-import { findJsonError, parseJson, parseWithRawNumbers, stringifyJson, tagOf } from "./json.ts";
+import {
+  checkJsonDepth,
+  findJsonError,
+  parseWithRawNumbers,
+  type RawNumbers,
+  stringifyJson,
+  tagOf,
+} from "./json.ts";
 import {
   BINARY_TYPE,
   isJsonType,
@@ -78,31 +85,32 @@ export function encodePatch(patch: unknown): Bytes {
 
 /**
  * Decodes stored bytes: JSON is parsed and UTF-8 text becomes a string. Anything else, including
- * content that does not match its media type, is returned as the same bytes. Never throws.
+ * content that does not match its media type, is returned as the same bytes.
+ *
+ * An integer that JavaScript would round becomes a `JSON.rawJSON`, which is encoded again exactly,
+ * and on which arithmetic throws.
  */
-export function decodeValue(bytes: Uint8Array, contentType: string): unknown {
-  if (!isJsonType(contentType)) {
-    return isTextType(contentType) ? (decodeUtf8(bytes) ?? bytes) : bytes;
+export function decodeValue(
+  bytes: Uint8Array,
+  contentType: string,
+  { rawNumbers = "integers" }: { rawNumbers?: RawNumbers } = {},
+): unknown {
+  const isJson = isJsonType(contentType);
+  const text = isJson || isTextType(contentType) ? decodeUtf8(bytes) : undefined;
+  if (text === undefined || !isJson) {
+    return text ?? bytes;
   }
 
   try {
-    return parseJson(decoder.decode(bytes));
-  } catch {
-    // The bytes are the only lossless representation of malformed JSON.
-    return bytes;
+    checkJsonDepth(text);
+    return parseWithRawNumbers(text, rawNumbers);
+  } catch (error) {
+    // The bytes are the only lossless representation of JSON that is malformed, or too deep.
+    if (error instanceof SyntaxError || error instanceof RangeError) {
+      return bytes;
+    }
+    throw error;
   }
-}
-
-/**
- * Like {@linkcode decodeValue}, for a value that will be stored again. A number that JavaScript
- * would round becomes a `JSON.rawJSON`, which is encoded exactly, and on which arithmetic throws.
- *
- * @throws {DndError} `invalid-argument` if there is one, and the runtime lacks `JSON.rawJSON`
- */
-export function decodeValueExactly(bytes: Uint8Array, contentType: string): unknown {
-  const value = decodeValue(bytes, contentType);
-  const isParsed = isJsonType(contentType) && !isBytes(value);
-  return isParsed ? (parseWithRawNumbers(decoder.decode(bytes)) ?? value) : value;
 }
 
 /** Decodes UTF-8, keeping a byte order mark. Returns undefined if the bytes are not UTF-8. */
@@ -149,7 +157,8 @@ function toStoredJson(bytes: Bytes, contentType: string): Bytes {
 
 function checkJson(text: string, describe: (reason: string) => string): void {
   try {
-    parseJson(text);
+    checkJsonDepth(text);
+    JSON.parse(text);
   } catch (cause) {
     const reason =
       cause instanceof RangeError ? cause.message : `it is not valid JSON (${findJsonError(text)})`;

@@ -2,12 +2,16 @@
 // serializer overflows the stack. The parser rounds numbers, and the serializer silently writes a
 // Map as {} and NaN as null. This file detects each of these cases.
 import { invalidArgument } from "../errors.ts";
+import { rawNumberOf } from "./raw_numbers.ts";
 
 /** The maximum nesting of arrays and objects in a value. RFC 8259, section 9 permits a limit. */
 export const MAX_JSON_DEPTH = 512;
 
 /** A double preserves every decimal number with this many significant digits. */
 const EXACT_DIGITS = 15;
+
+/** Matches the start of every integer beyond the safe ones. */
+const LONG_INTEGER = /(?<![\d."])\d{16}/;
 
 /** How much of the text before a typo an error quotes. */
 const EXCERPT_LENGTH = 30;
@@ -91,38 +95,48 @@ export function hasNumber(text: string, matches: (literal: string) => boolean): 
 }
 
 /**
- * Parses valid JSON text again if it has a number that JavaScript would round, and makes each such
- * number a `JSON.rawJSON`. Returns undefined if there is none.
+ * Which numbers become a `JSON.rawJSON`, instead of being rounded:
  *
- * @throws {DndError} `invalid-argument` if the runtime lacks `JSON.rawJSON`
+ * - `integers`: every integer beyond the safe ones, even if it would be printed again as it was
+ *   written. Its double may still have another value, and adding 1 to it changes nothing.
+ * - `all`: those, and any other number that a double cannot hold.
+ * - `foreign-integers`: only the integers that JavaScript cannot have printed, so that a library
+ *   gets each of its own numbers back as a number.
  */
-export function parseWithRawNumbers(text: string): unknown {
-  if (!hasNumber(text, wouldRound)) {
-    return undefined;
+export type RawNumbers = "integers" | "all" | "foreign-integers";
+
+const IS_KEPT_RAW: Record<RawNumbers, (literal: string) => boolean> = {
+  integers: isUnsafeInteger,
+  all: wouldRound,
+  "foreign-integers": (literal) => isUnsafeInteger(literal) && !isExact(literal),
+};
+
+/** Parses JSON text, in which an integer beyond the safe ones becomes a `JSON.rawJSON`. */
+export function keepLargeIntegers(text: string): unknown {
+  return parseWithRawNumbers(text, "integers");
+}
+
+/** Like `JSON.parse`. Equal digits give the same `JSON.rawJSON`, so that `===` compares them. */
+export function parseWithRawNumbers(text: string, rawNumbers: RawNumbers): unknown {
+  const isKeptRaw = IS_KEPT_RAW[rawNumbers];
+  // A reviver makes parsing several times slower, so look for a cause first.
+  const mayHaveOne = rawNumbers === "all" || LONG_INTEGER.test(text);
+  if (!mayHaveOne || !hasNumber(text, isKeptRaw)) {
+    return JSON.parse(text);
   }
 
-  const { rawJSON } = JSON as { rawJSON?: (text: string) => unknown };
-  if (rawJSON === undefined) {
-    throw invalidArgument(
-      "Cannot read a number that JavaScript would round, because this runtime lacks " +
-        "JSON.rawJSON. Use patch(), or read with the option raw",
-    );
-  }
   return JSON.parse(text, (_name, value: unknown, { source = "" }: { source?: string } = {}) =>
-    typeof value === "number" && wouldRound(source) ? rawJSON(source) : value,
+    typeof value === "number" && isKeptRaw(source) ? rawNumberOf(source) : value,
   );
 }
 
-/**
- * Every integer beyond the safe ones counts, even if it is printed again as it was written. Its
- * double may still have another value, and adding 1 to it changes nothing.
- */
+function isUnsafeInteger(literal: string): boolean {
+  return /^-?\d+$/.test(literal) && !Number.isSafeInteger(Number(literal));
+}
+
 function wouldRound(literal: string): boolean {
-  if (/^-?\d+$/.test(literal)) {
-    return !Number.isSafeInteger(Number(literal));
-  }
   // -0.0 is printed as 0, which is the same value.
-  return !isExact(literal) && significantDigits(literal) !== "0";
+  return isUnsafeInteger(literal) || (!isExact(literal) && significantDigits(literal) !== "0");
 }
 
 /** Whether a JSON number keeps its value when it is parsed as a double and printed again. */
@@ -140,12 +154,6 @@ function isExact(literal: string): boolean {
 function significantDigits(literal: string): string {
   const digits = literal.replace(/e.*|[-.]/gi, "");
   return /[1-9](\d*[1-9])?/.exec(digits)?.[0] ?? "0";
-}
-
-/** Parses JSON text, and throws if it is malformed or too deep to be serialized again. */
-export function parseJson(text: string): unknown {
-  checkJsonDepth(text);
-  return JSON.parse(text);
 }
 
 /** Returns why a text is not valid JSON, or `undefined` if it is. It has no limit of depth. */

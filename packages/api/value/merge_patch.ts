@@ -5,7 +5,7 @@
 // reorder members with numeric names. Here objects become Maps, and every other value stays source
 // text, since a merge patch never looks inside one. Of duplicate members the last one counts.
 import { decodeUtf8 } from "./codec.ts";
-import { parseJson, scanJson } from "./json.ts";
+import { checkJsonDepth, scanJson } from "./json.ts";
 
 /** The members of an object by the JSON of their names, or the source text of any other value. */
 export type JsonTree = Map<string, JsonTree> | string;
@@ -31,7 +31,8 @@ export function mergePatch(target: JsonTree | undefined, patch: JsonTree): JsonT
 export function parseTree(bytes: Uint8Array): JsonTree {
   const text = decodeUtf8(bytes) ?? "";
   // `scanJson` does not validate its input, so parse the text once to reject malformed JSON.
-  parseJson(text);
+  checkJsonDepth(text);
+  JSON.parse(text);
 
   let root: JsonTree = "null";
   const openObjects: Map<string, JsonTree>[] = [];

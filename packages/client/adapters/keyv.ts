@@ -10,9 +10,13 @@ import {
   checkLevel,
   checkOptions,
   type ConsistencyLevel,
+  DndError,
+  encodeValue,
   invalidArgument,
+  type Item,
   type KeyValue,
 } from "@dnd/api";
+import { type AdapterClient, toAdapterClient } from "./adapter_client.ts";
 import { hashedKey, isHashedKey, storageKey } from "./storage_key.ts";
 import { MAX_TTL_MS, toTtl } from "./ttl.ts";
 
@@ -21,6 +25,12 @@ import { MAX_TTL_MS, toTtl } from "./ttl.ts";
  * first lone surrogate on.
  */
 const KEY_START_PATTERN = /^\P{Surrogate}{0,256}/u;
+
+/**
+ * A name does not show whether `user::1` is the key `1` of a namespace, or a key without one. The
+ * media type of an entry whose name has a colon therefore says so, in this parameter.
+ */
+const NAMESPACE_PARAMETER = "keyv-namespace";
 
 /** Options for {@linkcode KeyvDnd}. */
 export interface KeyvDndOptions {
@@ -49,7 +59,7 @@ export default class KeyvDnd extends EventEmitter {
   #assigned: { namespace: string | undefined; listenerCount: number } | undefined;
   /** Whether an instance of Keyv 6 has set no namespace, and so uses that of an earlier one. */
   #isNamespaceAdopted = false;
-  readonly #client: KeyValue;
+  readonly #client: AdapterClient;
   readonly #prefix: string;
   readonly #consistency: ConsistencyLevel | undefined;
 
@@ -60,7 +70,7 @@ export default class KeyvDnd extends EventEmitter {
     const { prefix = "keyv/", consistency } = options;
     checkLevel(consistency);
 
-    this.#client = client;
+    this.#client = toAdapterClient(client);
     this.#prefix = prefix;
     this.#consistency = consistency;
 
@@ -120,8 +130,8 @@ export default class KeyvDnd extends EventEmitter {
   async get<Value>(key: string): Promise<Value | undefined> {
     const storedKey = this.#storageKey(key);
     try {
-      const stored = await this.#client.get(storedKey, { r: this.#consistency });
-      return stored === undefined ? undefined : this.#toEntry<Value>(storedKey, stored)[1];
+      const item = await this.#client.entry(storedKey, { r: this.#consistency });
+      return item && this.#toEntry<Value>(storedKey, item.value)[1];
     } catch (error) {
       // Keyv 5 turns a rejected read into a miss silently, but forwards its store's error events.
       if (this.#isKeyv5) {
@@ -134,7 +144,15 @@ export default class KeyvDnd extends EventEmitter {
   async set(key: string, value: unknown, ttlMs?: number): Promise<boolean> {
     const storedKey = this.#storageKey(key);
     const stored = isHashedKey(storedKey) ? [this.#hiddenPrefix + key, value] : value;
-    await this.#client.put(storedKey, stored, { ttlMs: toValidTtl(ttlMs), w: this.#consistency });
+    const encoded = encodeValue(stored);
+    const isAmbiguous = storedKey.includes(":", this.#prefix.length);
+    const mark = isAmbiguous ? `; ${NAMESPACE_PARAMETER}=${Boolean(this.namespace)}` : "";
+
+    await this.#client.put(storedKey, encoded.value, {
+      contentType: encoded.contentType + mark,
+      ttlMs: toValidTtl(ttlMs),
+      w: this.#consistency,
+    });
     return true;
   }
 
@@ -144,21 +162,53 @@ export default class KeyvDnd extends EventEmitter {
     return existed;
   }
 
-  /** Deletes every key in the adapter's namespace. Without one, deletes those of all namespaces. */
+  /** Deletes every key in the adapter's namespace. Without one, deletes the keys that have none. */
   async clear(): Promise<void> {
-    const prefix = this.#prefix + this.#keyPrefixOf(this.namespace);
-    await this.#client.deletePrefix(prefix, { w: this.#consistency });
+    const namespacePrefix = this.#keyPrefixOf(this.namespace);
+    const prefix = this.#prefix + namespacePrefix;
+    // An empty prefix is left to `deletePrefix`, which refuses it: it would match all other keys.
+    if (namespacePrefix !== "" || prefix === "") {
+      await this.#client.deletePrefix(prefix, { w: this.#consistency });
+      return;
+    }
+
+    // Like a prefix delete, this must not settle for the keys that a minority knows.
+    const level =
+      this.#consistency === "prefer-quorum" ? "quorum" : (this.#consistency ?? "quorum");
+    for await (const items of this.#client.pages({ prefix, r: level })) {
+      const own = items.filter((item) => !this.#hasNamespace(item));
+      const deletes = own.map(({ key }) => ({ op: "delete", key }) as const);
+      const results = deletes.length === 0 ? [] : await this.#client.batch(deletes, { w: level });
+
+      const error = results.find((result) => result.error !== undefined)?.error;
+      if (error !== undefined) {
+        throw new DndError(error.code, error.detail, { outcome: "unknown" });
+      }
+    }
   }
 
-  /** Yields the keys and values of a namespace. */
+  /** Yields the keys and values of a namespace, or those that have none. */
   async *iterator<Value>(namespace?: string): AsyncGenerator<[string, Value], void> {
     const prefix = this.#prefix + this.#keyPrefixOf(namespace);
-    const items = this.#client.entries({ prefix, values: true, r: this.#consistency });
 
-    for await (const { key, value } of items) {
-      const [name, data] = this.#toEntry<Value>(key, value);
-      yield [name.slice(this.#hiddenPrefix.length), data];
+    for await (const items of this.#client.pages({ prefix, values: true, r: this.#consistency })) {
+      for (const item of namespace ? items : items.filter((each) => !this.#hasNamespace(each))) {
+        const [name, data] = this.#toEntry<Value>(item.key, item.value);
+        yield [name.slice(this.#hiddenPrefix.length), data];
+      }
     }
+  }
+
+  /** An entry without the parameter counts as namespaced if its name has Keyv's separator. */
+  #hasNamespace({ key, contentType }: Item): boolean {
+    const mark = contentType.split(`; ${NAMESPACE_PARAMETER}=`)[1];
+    return mark === undefined
+      ? key.includes(this.#separator, this.#prefix.length)
+      : mark === "true";
+  }
+
+  get #separator(): string {
+    return this.#isKeyv6 ? "::" : ":";
   }
 
   /** Maps a key into the namespace. One that lacks Keyv's prefix, or is too long, is hashed. */
@@ -180,8 +230,7 @@ export default class KeyvDnd extends EventEmitter {
       throw sharingError(this.namespace, undefined);
     }
 
-    const separator = this.#isKeyv6 ? "::" : ":";
-    return namespace ? namespace + separator : "";
+    return namespace ? namespace + this.#separator : "";
   }
 
   /** A hashed key cannot be reversed, so its value is stored in a pair with the original key. */

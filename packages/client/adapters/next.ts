@@ -7,6 +7,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { type BytesAsText, bytesToText, DndError, type KeyValue, textToBytes } from "@dnd/api";
 import { sleepInBackground } from "@dnd/async";
+import { toAdapterClient } from "./adapter_client.ts";
 import { checkAdapterOptions, checkDuration } from "./adapter_options.ts";
 import { StoreCircuitBreaker } from "./circuit_breaker.ts";
 import { ClockOffset } from "./clock_offset.ts";
@@ -75,12 +76,13 @@ type StoredEntry = Omit<NextCacheEntry, "value"> & BytesAsText;
  */
 export function nextCache(options: NextCacheOptions): NextCache {
   checkAdapterOptions("nextCache()", options, { timeoutMs: "a number", onError: "a function" });
-  const { client, prefix = "next/", timeoutMs = DEFAULT_TIMEOUT_MS, onError = warn } = options;
+  const client = toAdapterClient(options.client);
+  const { prefix = "next/", timeoutMs = DEFAULT_TIMEOUT_MS, onError = warn } = options;
   checkDuration("timeoutMs", timeoutMs, "nextCache()");
   const entryKey = (key: string) => hashedKey(`${prefix}entry/`, key);
   const clockOffset = new ClockOffset(client, now);
   const revalidations = new TagRevalidations(client, prefix, clockOffset);
-  const breaker = new StoreCircuitBreaker(() => client.get(entryKey(""), { timeoutMs }));
+  const breaker = new StoreCircuitBreaker(() => client.entry(entryKey(""), { timeoutMs }));
   const pendingSets = new Map<string, Promise<void>>();
   let activeWrites = 0;
 
@@ -105,7 +107,7 @@ export function nextCache(options: NextCacheOptions): NextCache {
   }
 
   async function readEntry(key: string, softTags: string[]): Promise<NextCacheEntry | undefined> {
-    const stored = await client.get<StoredEntry>(entryKey(key), { timeoutMs });
+    const stored = (await client.entry<StoredEntry>(entryKey(key), { timeoutMs }))?.value;
     if (stored === undefined) {
       return undefined;
     }

@@ -9,8 +9,9 @@
 // A route handler of Next.js responds without waiting for its revalidations, and only logs their
 // failure, so no caller repeats one. Until a revalidation is stored, it is therefore kept in
 // memory, where it applies to this server's reads, and is retried.
-import { type CallOptions, DndError, hasCode, type KeyValue } from "@dnd/api";
+import { type CallOptions, DndError, hasCode } from "@dnd/api";
 import { sleepInBackground } from "@dnd/async";
+import type { AdapterClient } from "./adapter_client.ts";
 import type { ClockOffset } from "./clock_offset.ts";
 import { hashedKey } from "./storage_key.ts";
 
@@ -46,14 +47,14 @@ interface Revalidation {
 
 /** The revalidations of Next.js cache tags, shared by all servers of an application. */
 export class TagRevalidations {
-  readonly #client: KeyValue;
+  readonly #client: AdapterClient;
   readonly #prefix: string;
   readonly #clockOffset: ClockOffset;
   /** The revalidations of this server that the cluster has not acknowledged, by their keys. */
   readonly #unstored = new Map<string, Revalidation>();
   #isRetrying = false;
 
-  constructor(client: KeyValue, prefix: string, clockOffset: ClockOffset) {
+  constructor(client: AdapterClient, prefix: string, clockOffset: ClockOffset) {
     this.#client = client;
     this.#prefix = prefix;
     this.#clockOffset = clockOffset;

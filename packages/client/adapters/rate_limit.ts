@@ -4,6 +4,7 @@
  * @module
  */
 import { type ConsistencyLevel, invalidArgument, type KeyValue } from "@dnd/api";
+import { type AdapterClient, toAdapterClient } from "./adapter_client.ts";
 import { checkAdapterOptions } from "./adapter_options.ts";
 import { ClockOffset } from "./clock_offset.ts";
 import { storageKey } from "./storage_key.ts";
@@ -48,7 +49,7 @@ export class DndRateLimitStore {
   /** Tells express-rate-limit that the counters are shared with other instances. */
   readonly localKeys: boolean = false;
   readonly prefix: string;
-  readonly #client: KeyValue;
+  readonly #client: AdapterClient;
   readonly #consistency: ConsistencyLevel | undefined;
   readonly #clockOffset: ClockOffset;
   #windowMs = DEFAULT_WINDOW_MS;
@@ -62,9 +63,9 @@ export class DndRateLimitStore {
     }
 
     this.prefix = prefix;
-    this.#client = client;
+    this.#client = toAdapterClient(client);
     this.#consistency = consistency;
-    this.#clockOffset = new ClockOffset(client);
+    this.#clockOffset = new ClockOffset(this.#client);
   }
 
   /** Called by the middleware with its options. */

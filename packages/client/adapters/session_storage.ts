@@ -3,6 +3,7 @@
 // nothing to delete, and so leaves no trace.
 import { type ConsistencyLevel, DndError, hasCode, type KeyValue, type PutOptions } from "@dnd/api";
 import { performance } from "@dnd/async";
+import { type AdapterClient, toAdapterClient } from "./adapter_client.ts";
 import { checkAdapterOptions, checkDuration } from "./adapter_options.ts";
 import { ClockOffset } from "./clock_offset.ts";
 import { storageKey } from "./storage_key.ts";
@@ -62,7 +63,7 @@ interface RenewalOptions extends Pick<SaveOptions, "ttlMs"> {
 
 /** Stores each session as JSON under its own key. Both session adapters are built on this class. */
 export class SessionStorage {
-  readonly #client: KeyValue;
+  readonly #client: AdapterClient;
   readonly #prefix: string;
   readonly #defaultTtlMs: number;
   readonly #consistency: ConsistencyLevel;
@@ -73,8 +74,8 @@ export class SessionStorage {
     checkAdapterOptions("a session store", options, { ttlMs: "a number", consistency: "anything" });
     checkDuration("ttlMs", options.ttlMs, "a session store");
 
-    this.#clockOffset = new ClockOffset(options.client);
-    this.#client = options.client;
+    this.#client = toAdapterClient(options.client);
+    this.#clockOffset = new ClockOffset(this.#client);
     this.#prefix = options.prefix ?? DEFAULT_PREFIX;
     this.#defaultTtlMs = options.ttlMs ?? DEFAULT_TTL_MS;
     this.#consistency = options.consistency ?? "quorum";
@@ -174,24 +175,15 @@ export class SessionStorage {
 
   /** Returns all sessions, each with its `id`. */
   async all<Session extends object>(): Promise<(Session & { id: string })[]> {
-    const items = this.#client.entries<Session>({
-      prefix: this.#prefix,
-      values: true,
-      r: this.#consistency,
-    });
-
-    return Array.fromAsync(items, ({ key, value }) => ({
-      ...value,
-      id: key.slice(this.#prefix.length),
-    }));
+    const query = { prefix: this.#prefix, values: true, r: this.#consistency };
+    const pages = await Array.fromAsync(this.#client.pages<Session>(query));
+    return pages.flat().map(({ key, value }) => ({ ...value, id: key.slice(this.#prefix.length) }));
   }
 
   async count(): Promise<number> {
-    const items = this.#client.entries({ prefix: this.#prefix, r: this.#consistency });
-
     let count = 0;
-    while ((await items.next()).done !== true) {
-      count++;
+    for await (const items of this.#client.pages({ prefix: this.#prefix, r: this.#consistency })) {
+      count += items.length;
     }
     return count;
   }

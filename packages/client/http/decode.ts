@@ -9,6 +9,7 @@ import {
   DndError,
   type Item,
   type ItemWithValue,
+  keepLargeIntegers,
   type Page,
   readEtag,
   textToBytes,
@@ -45,9 +46,9 @@ function markIf<T extends Degradable>(degraded: boolean | undefined, result: T):
 }
 
 /** Parses a JSON body. The result is not validated against `T`. */
-function decodeJson<T>({ body }: ApiResponse): T {
+function decodeJson<T>({ body }: ApiResponse, parse: (text: string) => unknown): T {
   try {
-    return JSON.parse(new TextDecoder().decode(body)) as T;
+    return parse(new TextDecoder().decode(body)) as T;
   } catch (cause) {
     throw foreignResponseError("the body is not JSON", cause);
   }
@@ -55,7 +56,15 @@ function decodeJson<T>({ body }: ApiResponse): T {
 
 /** Parses a JSON object. It must have one of `fields`, which tells a node from another service. */
 export function decodeObject<T>(response: ApiResponse, ...fields: string[]): T {
-  const body = decodeJson<unknown>(response);
+  return checkFields(decodeJson(response, JSON.parse), fields);
+}
+
+/** Like {@linkcode decodeObject}, for one that embeds stored values. */
+function decodeObjectWithValues<T>(response: ApiResponse, field: string): T {
+  return checkFields(decodeJson(response, keepLargeIntegers), [field]);
+}
+
+function checkFields<T>(body: unknown, fields: readonly string[]): T {
   if (typeof body !== "object" || body === null || !fields.some((field) => field in body)) {
     throw foreignResponseError(`the body has no field "${fields[0]}"`);
   }
@@ -70,7 +79,7 @@ export function foreignResponseError(reason: string, cause?: unknown): DndError 
 
 /** Decodes the response to a batch or a transaction, which has a result for each operation. */
 export function decodeResults(response: ApiResponse, operationCount: number): WireResult[] {
-  const { results } = decodeObject<{ results: WireResult[] }>(response, "results");
+  const { results } = decodeObjectWithValues<{ results: WireResult[] }>(response, "results");
   if (results.length !== operationCount) {
     throw new DndError("invalid-response", "Invalid response: it lacks some results");
   }
@@ -112,7 +121,7 @@ function toEntry<T>(
 
 /** Decodes the response to `GET /kv`. */
 export function decodePage<T>(response: ApiResponse, options: { raw?: boolean } = {}): Page<T> {
-  const body = decodeObject<{ items: WireItem[]; prefixes?: string[]; cursor?: string }>(
+  const body = decodeObjectWithValues<{ items: WireItem[]; prefixes?: string[]; cursor?: string }>(
     response,
     "items",
   );
@@ -219,7 +228,7 @@ export function decodeUpdateResponse<T>(
   }
   return {
     ...decodeWriteResult(parseWriteHeaders(response)),
-    value: raw ? (response.body as T) : decodeJson<T>(response),
+    value: raw ? (response.body as T) : decodeJson<T>(response, keepLargeIntegers),
     ...decodeExpiry(response.headers.get("dnd-expires") ?? undefined),
   };
 }

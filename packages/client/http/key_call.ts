@@ -223,7 +223,18 @@ function describeCall<T>(
           return parts.decodeResult({ status, etag, existed: false, degraded });
         }
       : undefined;
-  return { op, key, kind, action, options, level, ttlMs, ifOverwritten, ...parts };
+  return {
+    op,
+    key,
+    kind,
+    action,
+    options,
+    level,
+    ttlMs,
+    ifOverwritten,
+    refusesDegraded: false,
+    ...parts,
+  };
 }
 
 function preconditionHeaders({ ifMatch, ifNoneMatch }: Preconditions): Record<string, string> {

@@ -6,6 +6,7 @@ import {
   type Item,
   type KeyValue,
   type ListOptions,
+  markedItems,
   normalizePreconditions,
   type Page,
   type PatchOptions,
@@ -79,17 +80,22 @@ function createMethods(transport: Transport, batcher: AutoBatcher): Omit<KeyValu
     return page;
   }
 
-  async function* entries(options: EntriesOptions = {}): AsyncGenerator<Item, void> {
+  async function* reportedPages(options: EntriesOptions): AsyncGenerator<Page, void> {
     for await (const page of listAllPages(transport, options)) {
-      yield* reportPage(page).degraded
-        ? page.items.map((item) => ({ ...item, degraded: true as const }))
-        : page.items;
+      yield reportPage(page);
     }
   }
 
+  function entries(options: EntriesOptions = {}): AsyncGenerator<Item, void> {
+    const namesLevel = (options.r ?? transport.defaultLevel) !== undefined;
+    return markedItems(reportedPages(options), { namesLevel });
+  }
+
   const api: Omit<KeyValueApi, "lock"> = {
-    async get<T>(key: string, options?: ReadOptions) {
-      return (await api.entry<T>(key, options))?.value;
+    async get<T>(key: string, options: ReadOptions = {}) {
+      const call = getCall<T>(key, withDefaults(options, "r"));
+      call.refusesDegraded = call.level === undefined;
+      return (await batcher.send(call).catch(ignoreNotFound))?.value;
     },
 
     async entry<T>(key: string, options: ReadOptions = {}) {

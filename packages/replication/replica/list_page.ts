@@ -1,13 +1,7 @@
 // One replica's page of a list (see coordinator/ranges/list.ts).
-import type { ConsistencyLevel } from "@dnd/api";
+import { compareKeys, type ConsistencyLevel } from "@dnd/api";
 import { type Entry, type ListedEntry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
-import {
-  AFTER_ALL_KEYS,
-  compareKeys,
-  isLive,
-  successorOf,
-  withoutBallot,
-} from "@dnd/store/replica";
+import { AFTER_ALL_KEYS, isLive, successorOf, withoutBallot } from "@dnd/store/replica";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { headerBytes } from "./message_size.ts";

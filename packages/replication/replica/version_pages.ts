@@ -2,6 +2,7 @@
 // that neither a message nor the memory of a sync grows with the store, or even with one bucket.
 //
 // A page carries its tombstones whole, because a tombstone consists only of its index row.
+import { compareKeys } from "@dnd/api";
 import {
   BUCKET_COUNT,
   bucketOf,
@@ -11,7 +12,7 @@ import {
   type ListVersionsResponse,
 } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { compareKeys, hasValue, tombstoneOf } from "@dnd/store/replica";
+import { hasValue, tombstoneOf } from "@dnd/store/replica";
 import { BACKGROUND_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { countFitting, headerBytes } from "./message_size.ts";
 

@@ -96,7 +96,7 @@ async function serve(
   core: Core,
   metrics: Metrics,
   { http, redis }: { http: HttpApi; redis: RedisApi },
-  { onDegraded, logger }: NodeOptions,
+  { onDegraded, logger, consistency }: NodeOptions,
 ): Promise<DndNode> {
   const changes = new ChangeLog(core.replicator.changeFeed, core.replicator.coordinator);
   const { admission } = core.replicator;
@@ -106,7 +106,8 @@ async function serve(
   const reportDegraded = createDegradedReporter({ onDegraded }, warn);
   const { budget } = limits;
   const recorder = new CallRecorder(metrics.operations.embedded, core);
-  const store = new EmbeddedStore({ core, budget, changes, recorder, reportDegraded });
+  const namesLevel = consistency !== undefined;
+  const store = new EmbeddedStore({ core, budget, changes, recorder, reportDegraded, namesLevel });
   const node = new DndNode({ core, metrics, http, redis, shutdown, store });
 
   http.serve({

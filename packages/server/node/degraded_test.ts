@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { mock } from "node:test";
 import type { DegradedAnswer, KeyValue, WireResult } from "@dnd/api";
 import { createClient } from "@dnd/client";
+import KeyvDnd from "@dnd/client/keyv";
 import { DndRateLimitStore } from "@dnd/client/rate-limit";
 import { expect } from "chai";
 import { eventually, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "../_test_utils.ts";
@@ -14,6 +15,7 @@ import { createNode } from "./create_node.ts";
 import type { DndNode } from "./dnd_node.ts";
 
 const ORIGIN = "https://app.example";
+const DEGRADABLE = { r: "prefer-quorum" } as const;
 const NO_QUORUM = { code: "quorum-unavailable" };
 
 /** Starts two members for a suite, and stops the second. `node` is the survivor. */
@@ -79,6 +81,7 @@ describe("A node without a majority", function () {
     ["get absent", 1, 1],
     ["del absent", 1, 1],
     ["ls", 0, 1],
+    ["ls absent", 0, 1],
     ["get k --consistency one", 0, 0],
   ] as const) {
     it(`makes dnd ${commandLine} print ${warnings} warnings on standard error`, async () => {
@@ -145,15 +148,15 @@ describe("A node without a majority", function () {
   async function assertReportsEachAnswer(dnd: KeyValue): Promise<void> {
     reported.length = 0;
     await dnd.put("r", 1);
-    await dnd.get("r");
+    await dnd.get("r", DEGRADABLE);
     await dnd.entry("absent");
-    await Promise.all([dnd.get("r"), dnd.get("absent")]);
+    await Promise.all([dnd.get("r", DEGRADABLE), dnd.get("absent", DEGRADABLE)]);
     await dnd.batch([
       { op: "get", key: "absent" },
       { op: "delete", key: "r" },
     ]);
     await dnd.list();
-    for await (const { key } of dnd.entries({ prefix: "absent" })) {
+    for await (const { key } of dnd.entries({ prefix: "absent", ...DEGRADABLE })) {
       expect.fail(`Listed ${key}`);
     }
     for await (const { type } of dnd.watch({ prefix: "absent", initial: true })) {
@@ -176,6 +179,32 @@ describe("A node without a majority", function () {
   it("makes a client call onDegraded once for each answer", async () => {
     await using client = createClient({ urls: [`http://${fixture.node.httpAddress}`], onDegraded });
     await assertReportsEachAnswer(client);
+  });
+
+  it("refuses an answer whose result could not say that it is degraded", async () => {
+    await using client = createClient({ urls: [`http://${fixture.node.httpAddress}`], onDegraded });
+    const refusal = { ...NO_QUORUM, message: /prefer-quorum/ };
+
+    for (const dnd of [client, fixture.node]) {
+      await rejects(dnd.get("k"), refusal);
+      await Promise.all(["k", "absent"].map((key) => rejects(dnd.get(key), refusal)));
+      await rejects(dnd.entries({ prefix: "absent" }).next(), refusal);
+
+      expect(
+        await Array.fromAsync(dnd.entries({ prefix: "k" }), (item) => item.degraded),
+      ).to.include(true);
+    }
+  });
+
+  it("gives that answer to a client that has named a level, and to a cache", async () => {
+    const urls = [`http://${fixture.node.httpAddress}`];
+    await using client = createClient({ urls, onDegraded, consistency: "prefer-quorum" });
+    const cache = new KeyvDnd(fixture.node);
+
+    expect(await client.get("k")).to.equal(1);
+    expect(await Array.fromAsync(cache.iterator())).to.deep.equal([]);
+    await cache.set("a", "A");
+    expect(await cache.get("a")).to.equal("A");
   });
 
   it("gives a client at quorum no initial keys of a watch", async () => {
@@ -234,7 +263,7 @@ describe("A node without a majority", function () {
 
   it("counts its degraded requests in the metrics and the status", async () => {
     const { node } = fixture;
-    await node.get("k");
+    await node.entry("k");
     const own = (await node.ring()).members.find(({ id }) => id === node.id);
 
     expect(await node.metrics()).to.match(/^dnd_degraded_requests_total{operation="read"} [1-9]/m);
@@ -253,5 +282,14 @@ describe("A node without a majority, whose default level is quorum", function ()
     await rejects(node.list(), NO_QUORUM);
 
     expect(await node.entry("k", { r: "prefer-quorum" })).to.include({ value: 1, degraded: true });
+  });
+});
+
+describe("A node without a majority, which was given the level prefer-quorum", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+  const fixture = useSurvivor({ consistency: "prefer-quorum", onDegraded: () => {} });
+
+  it("returns a degraded value from get()", async () => {
+    expect(await fixture.node.get("k")).to.equal(1);
   });
 });

@@ -1,6 +1,12 @@
 import type { RequestListener } from "node:http";
 import type * as client from "@dnd/api";
-import { CLUSTER_TIME, DEFAULT_TIMEOUT_MS, type DndError, guardMethods } from "@dnd/api";
+import {
+  CLUSTER_TIME,
+  DEFAULT_TIMEOUT_MS,
+  type DndError,
+  guardMethods,
+  readImportLines,
+} from "@dnd/api";
 import { Semaphore } from "@dnd/async";
 import { acquireLock, runTransact, runUpdate } from "@dnd/locking";
 import { Trace } from "../core/activity/trace.ts";
@@ -78,7 +84,7 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
   readonly #reloadQueue = new Semaphore(1);
 
   static {
-    guardMethods(this.prototype);
+    guardMethods(this.prototype, { isPrototype: true });
   }
 
   constructor({ core, metrics, http, redis, shutdown, store }: NodeComponents) {
@@ -108,9 +114,8 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
     return this.#calls.run(() => this.#store.put(key, value, options));
   }
 
-  async get<T = unknown>(key: string, options?: client.ReadOptions): Promise<T | undefined> {
-    const item = await this.entry<T>(key, options);
-    return item?.value;
+  get<T = unknown>(key: string, options?: client.ReadOptions): Promise<T | undefined> {
+    return this.#calls.run(() => this.#store.get<T>(key, options));
   }
 
   entry<T = unknown>(
@@ -277,9 +282,10 @@ export class DndNode implements client.KeyValue, client.AdminApi, client.Cluster
 
   /** Stores the lines of an export. `timeoutMs` applies to each batch of up to 500 lines. */
   import(
-    lines: Iterable<client.ExportLine | string> | AsyncIterable<client.ExportLine | string>,
+    source: client.ImportSource,
     options?: client.ImportOptions,
   ): Promise<client.ImportResult> {
+    const lines = readImportLines(source);
     const importing = this.#calls.run(() => importLines(this.#core, lines, options));
     return this.#store.recorder.record(importing, {
       signal: options?.signal,

@@ -1,5 +1,12 @@
 import type * as client from "@dnd/api";
-import { encodePatch, encodeValue, ignoreNotFound, normalizePreconditions } from "@dnd/api";
+import {
+  encodePatch,
+  encodeValue,
+  ignoreNotFound,
+  markedItems,
+  normalizePreconditions,
+  unmarkedAnswerError,
+} from "@dnd/api";
 import { ClientRequest, type Operation, type ResultOf } from "@dnd/replication";
 import { Trace } from "../core/activity/trace.ts";
 import type { Core } from "../core/core.ts";
@@ -22,6 +29,8 @@ interface Components {
   changes: ChangeLog;
   recorder: CallRecorder;
   reportDegraded: (answer: client.DegradedAnswer) => void;
+  /** Whether the application has set the option `consistency`. */
+  namesLevel: boolean;
 }
 
 /**
@@ -35,6 +44,12 @@ export class EmbeddedStore {
   constructor(components: Components) {
     this.recorder = components.recorder;
     this.#components = components;
+  }
+
+  async get<T>(key: string, options: client.ReadOptions = {}): Promise<T | undefined> {
+    const refusesDegraded = !this.#namesLevel(options);
+    const { result } = await this.#execute({ op: "get", key }, options, { refusesDegraded });
+    return result && toDecodedItem<T>(result, options).value;
   }
 
   async entry<T>(
@@ -110,12 +125,16 @@ export class EmbeddedStore {
     return { ...page, items: entries.map((entry) => convert.toListedItem<T>(entry, options)) };
   }
 
-  async *entries<T>(options: client.EntriesOptions): AsyncGenerator<client.Item<T>, void> {
+  entries<T>(options: client.EntriesOptions = {}): AsyncGenerator<client.Item<T>, void> {
+    return markedItems(this.#pages<T>(options), { namesLevel: this.#namesLevel(options) });
+  }
+
+  async *#pages<T>(options: client.EntriesOptions) {
     const { prefix = "", limit: totalLimit, ...scan } = options;
     const pages = scanEntries(this.#components.core, prefix, { ...scan, totalLimit });
     for await (const { entries, ...mark } of this.recorder.recordStream(pages, options)) {
       this.#reportIf(mark.degraded, "list");
-      yield* entries.map((entry) => Object.assign(convert.toListedItem<T>(entry, options), mark));
+      yield { items: entries.map((entry) => convert.toListedItem<T>(entry, options)), ...mark };
     }
   }
 
@@ -196,6 +215,7 @@ export class EmbeddedStore {
   async #execute<T extends Operation>(
     operation: T,
     { r, w, timeoutMs, signal }: client.BatchOptions,
+    { refusesDegraded = false } = {},
   ): Promise<{ result: ResultOf<T>; request: ClientRequest }> {
     const { core } = this.#components;
     const trace = new Trace(operation.op);
@@ -208,8 +228,15 @@ export class EmbeddedStore {
     const request = new ClientRequest({ timeoutMs, signal, trace });
     const execution = execute(core, operation, { r, w, request });
     const result = await this.recorder.record(execution, { signal, trace });
+    if (refusesDegraded && request.isDegraded) {
+      throw unmarkedAnswerError(`Cannot get ${JSON.stringify(operation.key)}: `, "entry");
+    }
     this.#reportIf(request.isDegraded, operation.op, operation.key);
     return { result, request };
+  }
+
+  #namesLevel({ r }: Pick<client.ReadOptions, "r">): boolean {
+    return r !== undefined || this.#components.namesLevel;
   }
 
   /** Tells the application of an answer, if that is degraded. An update never is. */

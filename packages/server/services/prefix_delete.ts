@@ -8,6 +8,7 @@
 // - The list runs ahead of the deletes, which are much slower, and so passes a writer in between.
 // - If the keys still outgrow the list, the delete fails: see `scanToEnd`.
 import {
+  compareKeys,
   BulkWrite,
   checkLevel,
   type DeletePrefixOptions,
@@ -17,7 +18,6 @@ import {
 } from "@dnd/api";
 import type { Task, TaskList } from "@dnd/async";
 import { type Operation, strictLevel } from "@dnd/replication";
-import { compareKeys } from "@dnd/store/replica";
 import type { Core } from "../core/core.ts";
 import { startBulkDelete } from "./audit.ts";
 import { type Origin, runBulkBatch } from "./bulk_batch.ts";

@@ -114,6 +114,70 @@ describe("KeyvDnd with a bulk call of Keyv 6 that fails in part", () => {
   });
 });
 
+describe("KeyvDnd without a namespace", () => {
+  const fixture = useNode();
+  const keys = ["a", "user:1", "user::1", "k".repeat(3000)];
+
+  it("iterates over its own keys, and clears only those", async () => {
+    const store = () => new KeyvDnd(fixture.client);
+    const plain = new Keyv6({ store: store() });
+    const others = [
+      new Keyv6({ store: store(), namespace: "pages" }),
+      new Keyv5({ store: store() }),
+    ];
+    for (const keyv of [plain, ...others]) {
+      await Promise.all(keys.map((key) => keyv.set(key, "A")));
+    }
+    await fixture.client.put("keyv/unmarked:1", '{"value":"A"}');
+    await fixture.client.put("keyv/pages::unmarked", '{"value":"A"}');
+
+    const names = await Array.fromAsync(plain.iterator(), ([name]) => name);
+    await plain.clear();
+
+    expect(names).to.have.members([...keys, "unmarked:1"]);
+    expect(await plain.hasMany([...keys, "unmarked:1"])).not.to.include(true);
+    for (const keyv of others) {
+      expect(await keyv.hasMany(keys)).not.to.include(false);
+    }
+    expect(await others[0]?.hasMany(["unmarked"])).to.deep.equal([true]);
+  });
+
+  it("refuses to clear if it has no prefix either", async () => {
+    await fixture.client.put("unrelated", 1);
+
+    await rejects(new KeyvDnd(fixture.client, { prefix: "" }).clear(), {
+      code: "invalid-argument",
+    });
+
+    expect(await fixture.client.get("unrelated")).to.equal(1);
+  });
+});
+
+describe("KeyvDnd as the cache of an application", () => {
+  const fixture = useNode();
+
+  it("works in the function of transact()", async () => {
+    const keyv = new Keyv6({ store: new KeyvDnd(fixture.client) });
+
+    const cached = await fixture.client.transact(async () => {
+      await keyv.set("a", "A");
+      return keyv.get<string>("a");
+    });
+
+    expect(cached).to.equal("A");
+  });
+
+  it("returns a large number as what it was", async () => {
+    const keyv = new Keyv6({ store: new KeyvDnd(fixture.client), serialization: false });
+    const value = { nanoseconds: 1.7e18, id: JSON.rawJSON("1234567890123456789") };
+
+    await keyv.set("a", value);
+
+    const cached = await keyv.get<typeof value>("a");
+    expect([cached?.nanoseconds, cached?.id.rawJSON]).to.deep.equal([1.7e18, value.id.rawJSON]);
+  });
+});
+
 describe("KeyvDnd with Keyv 6", () => {
   testKeyv({
     // The shared tests use only what both versions have.

@@ -7,9 +7,10 @@ import {
   ExportVerifier,
   type ImportOptions,
   type ImportResult,
+  type ImportSource,
   PACED_TIMEOUT_MS,
   parseExportFailure,
-  splitImportItem,
+  readImportLines,
   splitLines,
   withImportProgress,
 } from "@dnd/api";
@@ -33,7 +34,6 @@ const MIN_CHUNK_TIMEOUT_MS = 120_000;
 const INVALID_EXPORT_MESSAGE = "Cannot export: the response is truncated or malformed. Try again";
 
 type Failure = ImportResult["failed"][number];
-type ImportSource = Iterable<ExportLine | string> | AsyncIterable<ExportLine | string>;
 
 /** Streams the entries of `GET /export`. */
 export async function* exportEntries(
@@ -222,10 +222,8 @@ async function* verifyLines(
 ): AsyncGenerator<string, void> {
   const verifier = new ExportVerifier();
   try {
-    for await (const item of source) {
-      for (const line of splitImportItem(item)) {
-        yield verifier.read(line) === "entry" ? line : "";
-      }
+    for await (const line of readImportLines(source)) {
+      yield verifier.read(line) === "entry" ? line : "";
     }
     verifier.end();
   } catch (error) {

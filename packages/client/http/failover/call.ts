@@ -3,6 +3,7 @@ import {
   DndError,
   type OperationKind,
   type RepeatTag,
+  unmarkedAnswerError,
   type WriteOutcome,
 } from "@dnd/api";
 import { isLevelOne } from "../consistency.ts";
@@ -36,6 +37,8 @@ export interface CallDescription {
   ttlMs?: number | undefined;
   /** For an unconditional write: its result if a newer write has beaten it. */
   ifOverwritten?: ((timestamp: number, isDegraded: boolean) => unknown) | undefined;
+  /** For a read whose result has no mark: whether it fails instead of settling for less. */
+  refusesDegraded?: boolean;
 }
 
 /** What is sending a call. */
@@ -186,14 +189,17 @@ export class Call<Description extends CallDescription = CallDescription> {
 
   #accept(answer: Answer): void {
     this.#degradedAnswer = undefined;
-    if (answer.error === undefined) {
+    const isDegraded = answer.isDegraded === true && !(answer.error && isTransient(answer.error));
+    if (isDegraded && this.description.refusesDegraded === true) {
+      this.fail(unmarkedAnswerError("", "entry"));
+    } else if (answer.error === undefined) {
       // A write with two tags can be applied twice, and so undo what a majority has stored since.
       const { value } = answer;
-      this.isDegraded = answer.isDegraded === true || this.#hasTwoTags;
+      this.isDegraded = isDegraded || this.#hasTwoTags;
       const result = this.#hasTwoTags ? { ...(value as object), degraded: true } : value;
       this.#settle(this.#result.resolve, result);
     } else {
-      this.isDegraded = answer.isDegraded === true && !isTransient(answer.error);
+      this.isDegraded = isDegraded;
       // The state of the key, such as a failed precondition, holds whatever became of other sends.
       this.fail(answer.error, this.tag === undefined ? this.#combinedOutcome : "not-applied");
     }

@@ -90,6 +90,16 @@ describe("MajoritySearch", () => {
     });
   }
 
+  it("refuses the degraded answer of get() only after it has asked the other nodes", async () => {
+    cluster.faults = { a: cutOff, b: cutOff };
+    expect(await run(client.get("absent"))).to.equal(undefined);
+
+    cluster.faults = { a: cutOff, b: cutOff, c: cutOff };
+    const error = await rejectionOf(run(client.get("absent")));
+
+    expect(error).to.include({ code: "quorum-unavailable" });
+  });
+
   it("reports only the degraded answers that the caller gets", async () => {
     const reported: unknown[] = [];
     await client.close();
@@ -98,7 +108,7 @@ describe("MajoritySearch", () => {
     cluster.faults = { a: cutOff };
     await run(client.get("k"));
     cluster.faults = { a: cutOff, b: cutOff, c: cutOff };
-    await run(client.get("absent"));
+    await run(client.entry("absent"));
 
     expect(reported).to.deep.equal([{ op: "get", key: "absent" }]);
   });
@@ -191,7 +201,7 @@ describe("MajoritySearch", () => {
 
   const FAILED_SEARCHES: Record<string, () => Promise<unknown>> = {
     "a list": () => client.list(),
-    "another key": () => client.get("lost"),
+    "another key": () => client.entry("lost"),
     "the cluster's time": async () => {
       await time.clock.tickAsync(400_000);
       cluster.hostsWithoutTime = ["a", "b", "c"];
@@ -210,7 +220,7 @@ describe("MajoritySearch", () => {
 
   it("searches for the other keys of a batch, if one of them is known to have no majority", async () => {
     cluster.faults = { a: cutOff, b: cutOff, c: withMajorityFor(["k"]) };
-    await run(client.get("lost"));
+    await run(client.entry("lost"));
 
     const results = await run(client.batch(["lost", "k"].map((key) => ({ op: "get", key }))));
 
@@ -225,10 +235,10 @@ describe("MajoritySearch", () => {
 
   it("searches for no key if it has reached only one node", async () => {
     cluster.faults = { a: cutOff, b: crash, c: crash };
-    await run(client.get("first"));
+    await run(client.entry("first"));
     cluster.requests = [];
 
-    await run(client.get("k"));
+    await run(client.entry("k"));
 
     expect(cluster.hosts).to.equal("a");
   });
@@ -288,7 +298,7 @@ describe("MajoritySearch", () => {
       cluster.requests = [];
 
       for (let count = 0; count < 100; count++) {
-        await run(client.get(`key/${count}`));
+        await run(client.entry(`key/${count}`));
         await time.clock.tickAsync(25);
       }
 
@@ -299,7 +309,7 @@ describe("MajoritySearch", () => {
   it("returns the degraded answer within a short timeout", async () => {
     cluster.faults = { a: cutOff, b: hang, c: hang };
 
-    expect(await run(client.get("k", { timeoutMs: 200 }))).to.equal(7);
+    expect(await run(client.get("k", { r: "prefer-quorum", timeoutMs: 200 }))).to.equal(7);
     expect((await timedGet()).elapsedMs).to.be.below(250);
   });
 

@@ -2,6 +2,7 @@ import {
   type Change,
   checkPrefix,
   DndError,
+  keepLargeIntegers,
   readEtag,
   type Synced,
   WATCH_PULSE,
@@ -146,7 +147,7 @@ function decodeChange<T>(
 
   switch (type) {
     case "put":
-      return { type, id, ...decodeItem<T>(JSON.parse(data) as WireItem, options) };
+      return { type, id, ...decodeItem<T>(keepLargeIntegers(data) as WireItem, options) };
     case "delete":
     case "expire": {
       const { key, etag } = JSON.parse(data) as WireItem;

@@ -1,9 +1,9 @@
 import { rejects } from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createReadStream, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { type AdminApi, type ExportLine, serializeExport } from "@dnd/api";
+import { type AdminApi, type ExportLine, type ImportResult, serializeExport } from "@dnd/api";
 import { createClient } from "@dnd/client";
 import { expect } from "chai";
 import { createNode } from "../../node/create_node.ts";
@@ -50,11 +50,24 @@ describe("the integrity of an import", () => {
       (await fetch(`${urlOf(target)}/import`, { method: "POST", body })).ok,
     "Client.import()": (content) => importPieces(clientOf(target), content),
     "DndNode.import()": (content) => importPieces(target, content),
+    "Client.import() of a text stream": (content) =>
+      succeeds(clientOf(target).import(openAsFile(content, "utf8"))),
+    "DndNode.import() of a byte stream": (content) => succeeds(target.import(openAsFile(content))),
   };
+
+  function openAsFile(content: string, encoding?: "utf8"): AsyncIterable<string | Buffer> {
+    const file = join(directory(), "input.ndjson");
+    writeFileSync(file, content);
+    return createReadStream(file, encoding);
+  }
 
   /** Passes several lines at a time, as `serializeExport()` yields them. */
   function importPieces(api: AdminApi, content: string): Promise<boolean> {
-    return api.import(content.match(/([^\n]*\n){1,3}/g) ?? []).then(
+    return succeeds(api.import(content.match(/([^\n]*\n){1,3}/g) ?? []));
+  }
+
+  function succeeds(importing: Promise<ImportResult>): Promise<boolean> {
+    return importing.then(
       ({ failed }) => failed.length === 0,
       () => false,
     );

@@ -4,6 +4,7 @@ import {
   type Increment,
   type Item,
   JSON_TYPE,
+  type Page,
   type TouchOptions,
 } from "@dnd/api";
 import { type Command, InvalidArgumentError, Option } from "commander";
@@ -22,6 +23,9 @@ import { formatCount, print, printJson, printNotice } from "../output/output.ts"
 import { transaction } from "../transaction.ts";
 import { detectContentType, readValue } from "../input/value_input.ts";
 import { formatForTerminal, formatJsonWithValue, formatValue } from "../output/values.ts";
+
+/** The largest page that a node returns. */
+const PAGE_SIZE = 1000;
 
 interface KeyFlags extends ClientFlags {
   consistency?: ConsistencyLevel;
@@ -293,9 +297,18 @@ async function list(prefix: string | undefined, flags: ListFlags): Promise<void>
   }
 
   const client = createClientFromFlags(flags);
-  const options = { prefix, start, end, reverse, limit, r, values, raw: values };
-  for await (const item of client.entries<Uint8Array>(options)) {
-    await print(isTable ? formatTableItem(item) : `${formatItem(item, flags)}\n`);
+  const options = { prefix, start, end, reverse, r, values, raw: values };
+  // `entries()` would refuse a degraded answer without keys, of which this command warns instead.
+  let remaining = limit ?? Infinity;
+  let cursor: string | undefined;
+  while (remaining > 0) {
+    const size = Math.min(remaining, PAGE_SIZE);
+    const page: Page<Uint8Array> = await client.list({ ...options, limit: size, cursor });
+    for (const item of page.items) {
+      await print(isTable ? formatTableItem(item) : `${formatItem(item, flags)}\n`);
+    }
+    cursor = page.cursor;
+    remaining = cursor === undefined ? 0 : remaining - page.items.length;
   }
 }
 

@@ -2,13 +2,12 @@
 import type { Readable } from "node:stream";
 import {
   addImportFailure,
-  decodeText,
   ExportVerifier,
   findJsonError,
   type ImportResult,
   invalidArgument,
+  readImportLines,
   scanJson,
-  splitLines,
 } from "@dnd/api";
 import type { Progress } from "../output/progress.ts";
 
@@ -16,15 +15,6 @@ import type { Progress } from "../output/progress.ts";
 const JQ_COMMAND = "jq -c '[.] | flatten[] | (.items // [.])[]'";
 
 const EXAMPLE_ENTRY = '{"key": "user/1", "encoding": "json", "value": {"name": "Jack"}}';
-
-/** The first bytes of the formats in which a backup is commonly compressed, read as Latin-1. */
-const COMPRESSIONS = [
-  { magic: "\x1f\x8b", command: "gzip -dc" },
-  { magic: "\x28\xb5\x2f\xfd", command: "zstd -dc" },
-  { magic: "\xfd7zXZ", command: "xz -dc" },
-  { magic: "BZh", command: "bzip2 -dc" },
-  { magic: "PK\x03\x04", command: "unzip -p" },
-];
 
 /**
  * Yields the entries of the input. Markers and entries without the prefix become blank lines, which
@@ -41,16 +31,11 @@ export async function* readEntryLines(
   let lineNumber = 0;
   let isEmpty = true;
 
-  // Read one character for each byte, because the stream would silently replace invalid UTF-8.
-  for await (const rawLine of splitLines(input.setEncoding("latin1"))) {
-    const bytes = Buffer.from(rawLine, "latin1");
+  for await (const rawLine of readImportLines(input)) {
     lineNumber++;
-    progress.add(bytes.length + 1);
+    progress.add(Buffer.byteLength(rawLine) + 1);
 
-    if (lineNumber === 1) {
-      checkUncompressed(rawLine);
-    }
-    const line = decodeText(bytes, `Cannot import: line ${lineNumber}`).trim();
+    const line = rawLine.trim();
     const isEntry = verifier.read(line) === "entry";
     if (isEmpty && line !== "") {
       checkFirstLine(line, lineNumber);
@@ -105,16 +90,6 @@ export async function checkEntries(lines: AsyncIterable<string>): Promise<Import
 function mayHavePrefix(line: string, prefix: string): boolean {
   const { key } = parseFields(line);
   return typeof key !== "string" || key.startsWith(prefix);
-}
-
-/** Compressed input would otherwise be reported as text in the wrong encoding. */
-function checkUncompressed(start: string): void {
-  const compression = COMPRESSIONS.find(({ magic }) => start.startsWith(magic));
-  if (compression !== undefined) {
-    throw invalidArgument(
-      `Cannot import: the input is compressed. Run: ${compression.command} <file> | dnd import`,
-    );
-  }
 }
 
 /** An indented array would otherwise be imported in part, as far as its lines are entries. */

@@ -12,7 +12,6 @@ import {
   type ImportOptions,
   type ImportResult,
   invalidArgument,
-  splitImportItem,
   TEXT_TYPE,
   withImportProgress,
   writeEtag,
@@ -135,12 +134,12 @@ interface ImportHooks {
  * restore is meant to undo. At `quorum`, each line supersedes the newest version in a quorum, and a
  * node that reaches none stores nothing that could overwrite the majority's writes later.
  *
- * @param lines parsed or unparsed lines, with an error in place of a line that was unreadable
+ * @param lines has an error in place of a line that was unreadable
  * @throws {DndError} `invalid-argument` if the export is truncated or damaged
  */
 export async function importLines(
   core: Core,
-  lines: AsyncIterable<ExportLine | string | DndError> | Iterable<ExportLine | string>,
+  lines: AsyncIterable<string | DndError> | Iterable<string>,
   { w = "quorum", authorize, onBatch, ...options }: ImportOptions & ImportHooks = {},
 ): Promise<ImportResult> {
   checkLevel(w);
@@ -211,16 +210,14 @@ export async function importLines(
   };
 
   try {
-    for await (const item of lines) {
-      for (const text of item instanceof DndError ? [item] : splitImportItem(item)) {
-        lineNumber++;
-        readLine(text);
+    for await (const text of lines) {
+      lineNumber++;
+      readLine(text);
 
-        batchLines++;
-        batchCharacters += typeof text === "string" ? text.length : 0;
-        if (batchLines >= SLICE_ENTRIES || batchCharacters >= MAX_BATCH_CHARACTERS) {
-          await writeBatch();
-        }
+      batchLines++;
+      batchCharacters += typeof text === "string" ? text.length : 0;
+      if (batchLines >= SLICE_ENTRIES || batchCharacters >= MAX_BATCH_CHARACTERS) {
+        await writeBatch();
       }
     }
 
