@@ -98,7 +98,7 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
   },
   {
     name: "ReplicateRequest",
-    message: { update: { entries: [tombstone] } },
+    message: { update: { entries: [tombstone] }, deadlines: [], demotedEntries: [] },
     hex: "0a080a060a016b120176",
   },
   {
@@ -108,6 +108,7 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
       drainingPartitions: [0, 1023],
       refusedEntries: [2],
       unreadableEntries: [],
+      lateEntries: [],
       pending: [],
       backgroundShare: 1,
     },

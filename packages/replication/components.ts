@@ -25,6 +25,7 @@ import type { Placement } from "./placement/placement.ts";
 import { InboundValues } from "./replica/inbound_values.ts";
 import { LocalReplica } from "./replica/local_replica.ts";
 import { IntentTable } from "./replica/intent_table.ts";
+import { VoteTimes } from "./replica/late_writes.ts";
 import { Quarantine, type QuarantineOptions } from "./replica/quarantine.ts";
 import { toEntry } from "./replica/replica.ts";
 import { SnapshotSource } from "./replica/snapshot_source.ts";
@@ -74,7 +75,9 @@ export function createComponents(
   );
   const publish = changeFeed.publish.bind(changeFeed);
   const forward = (entry: Entry) => rpc.replicateAsync(entry);
-  const replica = { intents: new IntentTable(map), map, pacer, tasks, placement, publish, forward };
+  const intents = new IntentTable(map);
+  const voteTimes = new VoteTimes(map.clock);
+  const replica = { intents, voteTimes, map, pacer, tasks, placement, publish, forward };
   const pauses = new PauseDetector(options);
   const replicasFor = (signal: AbortSignal): Strict =>
     new Strict(context, { level: "quorum", signal, awaitsOwnVote: true }).ignoringIntents();

@@ -79,6 +79,11 @@ export interface MergeOptions {
    * Default: the merge fails with `storage-failed`.
    */
   onUnreadable?: ((entry: Entry) => void) | undefined;
+  /**
+   * Selects entries that are marked as degraded, and that replace their own unmarked copies, to
+   * which they would otherwise lose. It is for the coordinator of those writes. Default: none.
+   */
+  isDemoted?: ((entry: Entry) => boolean) | undefined;
 }
 
 export const MAP_OPTION_TYPES: OptionTypes<MapOptions> = {
@@ -116,4 +121,5 @@ export const MERGE_OPTION_TYPES: OptionTypes<MergeOptions> = {
   onChange: "a function",
   onRefused: "a function",
   onUnreadable: "a function",
+  isDemoted: "a function",
 };

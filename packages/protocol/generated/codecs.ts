@@ -3725,6 +3725,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
         v1.ReplicateRequest = (function() {
 
             const ReplicateRequest = function (properties) {
+                this.deadlines = [];
+                this.demotedEntries = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -3735,6 +3737,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReplicateRequest.prototype.routingDigest = null;
             ReplicateRequest.prototype.priority = null;
             ReplicateRequest.prototype.repairedAt = null;
+            ReplicateRequest.prototype.deadlines = $util.emptyArray;
+            ReplicateRequest.prototype.demotedEntries = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -3777,6 +3781,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(34).string(message.priority);
                 if (message.repairedAt != null && $Object.hasOwnProperty.call(message, "repairedAt"))
                     writer.uint32(40).uint64(message.repairedAt);
+                if (message.deadlines != null && message.deadlines.length)
+                    writer.uint32(50).uint64s(message.deadlines);
+                if (message.demotedEntries != null && message.demotedEntries.length)
+                    writer.uint32(58).uint32s(message.demotedEntries);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3838,6 +3846,34 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._repairedAt = "repairedAt";
                             continue;
                         }
+                    case 6: {
+                            if (wireType === 2) {
+                                if (!(message.deadlines && message.deadlines.length))
+                                    message.deadlines = [];
+                                reader.uint64s(message.deadlines);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.deadlines && message.deadlines.length))
+                                message.deadlines = [];
+                            message.deadlines.push(reader.uint64());
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType === 2) {
+                                if (!(message.demotedEntries && message.demotedEntries.length))
+                                    message.demotedEntries = [];
+                                reader.uint32s(message.demotedEntries);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.demotedEntries && message.demotedEntries.length))
+                                message.demotedEntries = [];
+                            message.demotedEntries.push(reader.uint32());
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -3890,6 +3926,27 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.repairedAt = object.repairedAt;
                     else if (typeof object.repairedAt === "object")
                         message.repairedAt = new $util.LongBits(object.repairedAt.low >>> 0, object.repairedAt.high >>> 0).toNumber(true);
+                if (object.deadlines) {
+                    if (!$Array.isArray(object.deadlines))
+                        throw $TypeError(".dnd.v1.ReplicateRequest.deadlines: array expected");
+                    message.deadlines = $Array(object.deadlines.length);
+                    for (let i = 0; i < object.deadlines.length; ++i)
+                        if ($util.Long)
+                            message.deadlines[i] = $util.Long.fromValue(object.deadlines[i], true);
+                        else if (typeof object.deadlines[i] === "string")
+                            message.deadlines[i] = $parseInt(object.deadlines[i], 10);
+                        else if (typeof object.deadlines[i] === "number")
+                            message.deadlines[i] = object.deadlines[i];
+                        else if (typeof object.deadlines[i] === "object")
+                            message.deadlines[i] = new $util.LongBits(object.deadlines[i].low >>> 0, object.deadlines[i].high >>> 0).toNumber(true);
+                }
+                if (object.demotedEntries) {
+                    if (!$Array.isArray(object.demotedEntries))
+                        throw $TypeError(".dnd.v1.ReplicateRequest.demotedEntries: array expected");
+                    message.demotedEntries = $Array(object.demotedEntries.length);
+                    for (let i = 0; i < object.demotedEntries.length; ++i)
+                        message.demotedEntries[i] = object.demotedEntries[i] >>> 0;
+                }
                 return message;
             };
 
@@ -3901,6 +3958,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
+                if (options.arrays || options.defaults) {
+                    object.deadlines = [];
+                    object.demotedEntries = [];
+                }
                 if (message.update != null && $Object.hasOwnProperty.call(message, "update"))
                     object.update = $root.dnd.v1.Update.toObject(message.update, options, _depth + 1);
                 if (message.routingDigest != null && $Object.hasOwnProperty.call(message, "routingDigest"))
@@ -3919,6 +3980,21 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.repairedAt = options.longs === $String ? $String(message.repairedAt) : message.repairedAt;
                     else
                         object.repairedAt = options.longs === $String ? $util.Long.prototype.toString.call(message.repairedAt) : options.longs === $Number ? new $util.LongBits(message.repairedAt.low >>> 0, message.repairedAt.high >>> 0).toNumber(true) : message.repairedAt;
+                if (message.deadlines && message.deadlines.length) {
+                    object.deadlines = $Array(message.deadlines.length);
+                    for (let j = 0; j < message.deadlines.length; ++j)
+                        if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                            object.deadlines[j] = typeof message.deadlines[j] === "number" ? $BigInt(message.deadlines[j]) : $util.Long.fromBits(message.deadlines[j].low >>> 0, message.deadlines[j].high >>> 0, true).toBigInt();
+                        else if (typeof message.deadlines[j] === "number")
+                            object.deadlines[j] = options.longs === $String ? $String(message.deadlines[j]) : message.deadlines[j];
+                        else
+                            object.deadlines[j] = options.longs === $String ? $util.Long.prototype.toString.call(message.deadlines[j]) : options.longs === $Number ? new $util.LongBits(message.deadlines[j].low >>> 0, message.deadlines[j].high >>> 0).toNumber(true) : message.deadlines[j];
+                }
+                if (message.demotedEntries && message.demotedEntries.length) {
+                    object.demotedEntries = $Array(message.demotedEntries.length);
+                    for (let j = 0; j < message.demotedEntries.length; ++j)
+                        object.demotedEntries[j] = message.demotedEntries[j];
+                }
                 return object;
             };
 
@@ -3936,6 +4012,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 this.refusedEntries = [];
                 this.unreadableEntries = [];
                 this.pending = [];
+                this.lateEntries = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -3948,12 +4025,20 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReplicateResponse.prototype.backgroundShare = 0;
             ReplicateResponse.prototype.unreadableEntries = $util.emptyArray;
             ReplicateResponse.prototype.pending = $util.emptyArray;
+            ReplicateResponse.prototype.lateEntries = $util.emptyArray;
+            ReplicateResponse.prototype.timeMs = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(ReplicateResponse.prototype, "_status", {
                 get: $util.oneOfGetter($oneOfFields = ["status"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ReplicateResponse.prototype, "_timeMs", {
+                get: $util.oneOfGetter($oneOfFields = ["timeMs"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -3977,6 +4062,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (message.pending != null && message.pending.length)
                     for (let i = 0; i < message.pending.length; ++i)
                         $root.dnd.v1.KeyLock.encode(message.pending[i], writer.uint32(50).fork(), _depth + 1).ldelim();
+                if (message.lateEntries != null && message.lateEntries.length)
+                    writer.uint32(58).uint32s(message.lateEntries);
+                if (message.timeMs != null && $Object.hasOwnProperty.call(message, "timeMs"))
+                    writer.uint32(64).uint64(message.timeMs);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -4076,6 +4165,27 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.pending.push($root.dnd.v1.KeyLock.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
+                    case 7: {
+                            if (wireType === 2) {
+                                if (!(message.lateEntries && message.lateEntries.length))
+                                    message.lateEntries = [];
+                                reader.uint32s(message.lateEntries);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.lateEntries && message.lateEntries.length))
+                                message.lateEntries = [];
+                            message.lateEntries.push(reader.uint32());
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 0)
+                                break;
+                            message.timeMs = reader.uint64();
+                            message._timeMs = "timeMs";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -4142,6 +4252,22 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.pending[i] = $root.dnd.v1.KeyLock.fromObject(object.pending[i], _depth + 1);
                     }
                 }
+                if (object.lateEntries) {
+                    if (!$Array.isArray(object.lateEntries))
+                        throw $TypeError(".dnd.v1.ReplicateResponse.lateEntries: array expected");
+                    message.lateEntries = $Array(object.lateEntries.length);
+                    for (let i = 0; i < object.lateEntries.length; ++i)
+                        message.lateEntries[i] = object.lateEntries[i] >>> 0;
+                }
+                if (object.timeMs != null)
+                    if ($util.Long)
+                        message.timeMs = $util.Long.fromValue(object.timeMs, true);
+                    else if (typeof object.timeMs === "string")
+                        message.timeMs = $parseInt(object.timeMs, 10);
+                    else if (typeof object.timeMs === "number")
+                        message.timeMs = object.timeMs;
+                    else if (typeof object.timeMs === "object")
+                        message.timeMs = new $util.LongBits(object.timeMs.low >>> 0, object.timeMs.high >>> 0).toNumber(true);
                 return message;
             };
 
@@ -4158,6 +4284,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.refusedEntries = [];
                     object.unreadableEntries = [];
                     object.pending = [];
+                    object.lateEntries = [];
                 }
                 if (options.defaults)
                     object.backgroundShare = 0;
@@ -4185,6 +4312,18 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let j = 0; j < message.pending.length; ++j)
                         object.pending[j] = $root.dnd.v1.KeyLock.toObject(message.pending[j], options, _depth + 1);
                 }
+                if (message.lateEntries && message.lateEntries.length) {
+                    object.lateEntries = $Array(message.lateEntries.length);
+                    for (let j = 0; j < message.lateEntries.length; ++j)
+                        object.lateEntries[j] = message.lateEntries[j];
+                }
+                if (message.timeMs != null && $Object.hasOwnProperty.call(message, "timeMs"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.timeMs = typeof message.timeMs === "number" ? $BigInt(message.timeMs) : $util.Long.fromBits(message.timeMs.low >>> 0, message.timeMs.high >>> 0, true).toBigInt();
+                    else if (typeof message.timeMs === "number")
+                        object.timeMs = options.longs === $String ? $String(message.timeMs) : message.timeMs;
+                    else
+                        object.timeMs = options.longs === $String ? $util.Long.prototype.toString.call(message.timeMs) : options.longs === $Number ? new $util.LongBits(message.timeMs.low >>> 0, message.timeMs.high >>> 0).toNumber(true) : message.timeMs;
                 return object;
             };
 

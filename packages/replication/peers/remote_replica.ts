@@ -1,14 +1,7 @@
 // Another node as a replica. The link delivers its RPCs, and this file keeps them safe: no response
 // is used before the routing tables are equal, and no entry moves to or from an outdated store.
 import { DndError } from "@dnd/api";
-import {
-  batched,
-  type BatchQueue,
-  DEFERRED,
-  type ItemResult,
-  type Priority,
-  withTimeout,
-} from "@dnd/async";
+import { batched, type BatchQueue, DEFERRED, type ItemResult, withTimeout } from "@dnd/async";
 import {
   type Entry,
   type EntryHeader,
@@ -35,17 +28,13 @@ import type {
   ReadResponse,
   ReplicaResponse,
   VoteResponse,
+  WriteTerms,
 } from "../replica/replica.ts";
 import { drainingError } from "../replica/write.ts";
 import { batchPriority } from "../rpc/transport.ts";
 import { SMALL_VALUE_BYTES } from "../rpc/size_classes.ts";
 import { intentsByKey, ReadQueue, type ReplicaReadOptions } from "./read_queue.ts";
 import { ENTRY_OVERHEAD_BYTES, entryBytes, type Write, WriteQueue } from "./write_queue.ts";
-
-interface Origin {
-  /** Default: `client`. */
-  priority?: Priority | undefined;
-}
 
 export interface RemoteReplicaOptions {
   placement: Placement;
@@ -177,10 +166,12 @@ export class RemoteReplica {
    * Sends a write, and resolves once the peer has it on disk. A queued write is never dropped. One
    * that does not fit into the queue or onto the disk, or whose RPC fails, leaves a hint.
    *
-   * @throws {DndError} `storage-full`, or `storage-failed` if the peer cannot read the key
+   * @throws {DndError} `storage-full`, or `storage-failed` if the peer cannot read the key;
+   *   `overloaded` if the write has missed its deadline, which is then extended
    * @throws {Error} if the RPC fails, the partition is draining on the peer, or the queue is full
    */
-  replicate(entry: Entry, { priority = "client" }: Origin = {}): Promise<ReplicaResponse> {
+  replicate(entry: Entry, terms: WriteTerms = {}): Promise<ReplicaResponse> {
+    const { priority = "client", deadline, isDemoted } = terms;
     if (!this.hasRoomFor(entry)) {
       this.#node.events.emit("rejection", "send-queue-full");
       this.#node.hints.add(this.#link.peer.id, entry.key);
@@ -190,7 +181,7 @@ export class RemoteReplica {
 
     const routingDigest = this.#routingDigestFor(entry);
     const { repairedAt } = this.#node.quarantine;
-    return this.#writes.add({ entry, priority, routingDigest, repairedAt });
+    return this.#writes.add({ entry, priority, deadline, isDemoted, routingDigest, repairedAt });
   }
 
   /**
@@ -265,6 +256,8 @@ export class RemoteReplica {
         update: { entries },
         priority: batchPriority(writes),
         routingDigest,
+        deadlines: writes.map(({ deadline }) => deadline?.time ?? 0),
+        demotedEntries: writes.flatMap(({ isDemoted }, position) => (isDemoted ? [position] : [])),
         // Send the oldest `repairedAt` at which a write was queued, so that the peer can refuse a
         // write that has waited so long that its key may have been deleted and purged.
         repairedAt: Math.min(...writes.map(({ repairedAt }) => repairedAt)),
@@ -290,6 +283,11 @@ export class RemoteReplica {
       const partition = partitionOf(key);
       if (draining.has(partition)) {
         return drainingError(partition);
+      }
+      if (response.lateEntries.includes(position)) {
+        this.#node.hints.add(this.#link.peer.id, key);
+        writes[position]?.deadline?.extend(response.timeMs ?? 0);
+        return new DndError("overloaded", "the write has arrived after its deadline");
       }
       if (refused.has(position)) {
         this.#node.hints.add(this.#link.peer.id, key);

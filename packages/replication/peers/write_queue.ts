@@ -7,13 +7,13 @@
 // one of its key into the bulk lane. A large write stays out of the small lane, and waits instead.
 import { batched, type BatchQueue, InFlightMap, performance, type Priority } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
-import type { ReplicaResponse } from "../replica/replica.ts";
+import type { ReplicaResponse, WriteTerms } from "../replica/replica.ts";
 import { SMALL_VALUE_BYTES } from "../rpc/size_classes.ts";
 
 /** The approximate memory use of an entry, apart from its key and value. */
 export const ENTRY_OVERHEAD_BYTES = 200;
 
-export interface Write {
+export interface Write extends WriteTerms {
   entry: Entry;
   priority: Priority;
   /** The digest of the routing table, if the write was sent to all replicas in that table. */
@@ -96,11 +96,12 @@ export class WriteQueue {
   }
 
   /** Queues a write. The caller has checked {@linkcode hasRoomFor}. */
-  add({ entry, priority, routingDigest, repairedAt }: Write): Promise<ReplicaResponse> {
+  add(request: Write): Promise<ReplicaResponse> {
+    const { entry, priority, deadline, isDemoted, routingDigest, repairedAt } = request;
     // If the same value is already queued or in flight, share its response. Otherwise every read of
     // the key would queue it again as a read repair until the first one arrives.
     const latest = this.#latest.get(entry.key);
-    if (latest?.response !== undefined && isSameValue(latest.entry, entry)) {
+    if (latest?.response !== undefined && isSameValue(latest.entry, entry) && isDemoted !== true) {
       return latest.response;
     }
 
@@ -109,6 +110,8 @@ export class WriteQueue {
     const write: QueuedWrite = {
       entry,
       priority,
+      deadline,
+      isDemoted,
       routingDigest,
       repairedAt,
       queuedAt: performance.now(),

@@ -38,6 +38,7 @@ export async function voteOnAll(
   const { map, placement } = context;
   const { reader, clock } = map;
   const covered = trackCoverage(placement);
+  messages.forEach(({ key }) => context.voteTimes.record(key));
   const isDiskFull = (await map.disk.availableBytes({ allowsRecent: true })) === 0;
   const votes = new Map<PaxosMessage, Vote>();
 

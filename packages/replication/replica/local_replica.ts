@@ -18,6 +18,7 @@ import {
   type ReplicaResponse,
   trackCoverage,
   type VoteResponse,
+  type WriteTerms,
 } from "./replica.ts";
 import { trackSuspects } from "./suspect_values.ts";
 import { drainingError, mergeReplicated } from "./write.ts";
@@ -74,13 +75,13 @@ export class LocalReplica {
     };
   }
 
-  async replicate(entry: Entry): Promise<ReplicaResponse> {
+  async replicate(entry: Entry, { isDemoted }: WriteTerms = {}): Promise<ReplicaResponse> {
     const { placement, intents } = this.#context;
     const partition = partitionOf(entry.key);
     if (!isWritable(placement, entry.key)) {
       throw drainingError(partition);
     }
-    await mergeReplicated(this.#context, [entry], "write");
+    await mergeReplicated(this.#context, [entry], "write", isDemoted ? () => true : undefined);
     const { key } = entry;
     const pending = intents.mayHave(key) ? (await intents.findPending([key]))[0]?.lock : undefined;
     return { isInSync: placement.states.isInSync(partition), pending };

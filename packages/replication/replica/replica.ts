@@ -13,12 +13,14 @@ import { assertInvariant, HOUR_MS, tombstoneOf, withoutBallot } from "@dnd/store
 import type { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { IntentTable } from "./intent_table.ts";
+import type { VoteTimes, WriteDeadline } from "./late_writes.ts";
 
 export interface ReplicaContext extends WorkContext {
   /** The local store. */
   readonly map: VersionedMap;
   readonly placement: Placement;
   readonly intents: IntentTable;
+  readonly voteTimes: VoteTimes;
   /** The priority of the operation that this node is coordinating. Default: `client`. */
   readonly priority?: Priority;
   /** Tells watchers of the entries that have changed the local store. */
@@ -33,6 +35,16 @@ export interface ReplicaResponse {
   isInSync: boolean;
   /** The intent that makes the key pending there. Its transaction must end before the answer. */
   pending?: Intent | undefined;
+}
+
+/** How a replica is to store an entry. */
+export interface WriteTerms {
+  /** Default: `client`. */
+  priority?: Priority | undefined;
+  /** For a write that may yet be demoted. Default: it is stored however late it arrives. */
+  deadline?: WriteDeadline | undefined;
+  /** Whether the entry is marked as degraded, and replaces its unmarked copy. Default: false. */
+  isDemoted?: boolean | undefined;
 }
 
 /** What a read needs: the header, the header with the content type, or also the value. */

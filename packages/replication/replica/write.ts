@@ -29,12 +29,14 @@ interface MergeResult {
  * partitions start to lag, because other replicas may have stored them.
  *
  * @param origin only a `write` is dropped by a draining partition
+ * @param isDemoted as in `VersionedMap.merge`
  * @throws {DndError} if the entries are invalid, or the store fails
  */
 export async function mergeWhatFits(
   context: ReplicaContext,
   received: readonly Entry[],
   origin: "write" | "repair" = "repair",
+  isDemoted?: (entry: Entry) => boolean,
 ): Promise<MergeResult> {
   const { map, placement, publish } = context;
   const isDropped = (entry: Entry) =>
@@ -51,6 +53,7 @@ export async function mergeWhatFits(
       onChange: (entry) => changed.push(entry),
       onRefused: (entry) => refused.push(entry),
       onUnreadable: (entry) => unreadable.push(entry),
+      isDemoted,
     });
     refused.push(...unreadable);
     if (refused.length > 0) {
@@ -84,8 +87,14 @@ export async function mergeReplicated(
   context: ReplicaContext,
   entries: readonly Entry[],
   origin: "write" | "repair" = "repair",
+  isDemoted?: (entry: Entry) => boolean,
 ): Promise<Entry[]> {
-  const { stored, refused, unreadable, dropped } = await mergeWhatFits(context, entries, origin);
+  const { stored, refused, unreadable, dropped } = await mergeWhatFits(
+    context,
+    entries,
+    origin,
+    isDemoted,
+  );
   if (dropped[0] !== undefined) {
     const partition = partitionOf(dropped[0].key);
     throw new DndError("unavailable", `This node no longer replicates partition ${partition}`);
@@ -98,11 +107,22 @@ export async function mergeReplicated(
 
 export async function handleReplicate(
   context: ReplicaContext,
-  { update, routingDigest }: Messages["ReplicateRequest"],
+  { update, routingDigest, deadlines, demotedEntries }: Messages["ReplicateRequest"],
 ): Promise<RpcResponse<"Replicate">> {
   const { placement } = context;
   const entries = update?.entries ?? [];
-  const { stored, refused, unreadable, dropped } = await mergeWhatFits(context, entries, "write");
+  const lateEntries = entries.flatMap(({ key }, position) => {
+    const deadline = deadlines[position] ?? 0;
+    return deadline > 0 && context.voteTimes.hasVotedSince(key, deadline) ? [position] : [];
+  });
+  const timely = entries.filter((_, position) => !lateEntries.includes(position));
+  const isDemoted = (entry: Entry) => demotedEntries.some((at) => entries[at] === entry);
+  const { stored, refused, unreadable, dropped } = await mergeWhatFits(
+    context,
+    timely,
+    "write",
+    isDemoted,
+  );
 
   for (const entry of stored) {
     // If this node is not meant to keep the entry, forward it to the replicas, unless the
@@ -140,6 +160,8 @@ export async function handleReplicate(
     drainingPartitions,
     refusedEntries,
     unreadableEntries,
+    lateEntries,
+    timeMs: lateEntries.length > 0 ? Math.max(0, Math.ceil(context.map.clock.now())) : undefined,
     backgroundShare,
     pending,
     status: replicaStatus(placement),

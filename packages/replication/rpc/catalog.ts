@@ -99,7 +99,14 @@ export const RPCS: { readonly [Name in RpcName]: RpcPolicy<Name> } = {
     access: "write",
     reveals: "silence",
     isExpensive: false,
-    limits: UPDATE_LIMITS,
+    limits: {
+      ...UPDATE_LIMITS,
+      check({ update, deadlines, demotedEntries }) {
+        checkCount(update?.entries ?? [], "entries");
+        checkCount(deadlines, "deadlines");
+        checkCount(demotedEntries, "demoted entries");
+      },
+    },
   },
   Paxos: {
     priority: "client",

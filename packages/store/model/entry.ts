@@ -1,7 +1,7 @@
 // How entries are created, and how a conflict between two entries of one key is resolved.
 import { createHash } from "node:crypto";
 import type { StoredValue } from "@dnd/api";
-import type { Entry, EntryHeader } from "@dnd/protocol";
+import type { Entry, EntryHeader, KeyVersion } from "@dnd/protocol";
 import type { Clock } from "./clock.ts";
 import { hasValue } from "./header.ts";
 import {
@@ -146,8 +146,8 @@ export function supersedes(
 
 /**
  * Whether storing an entry changes nothing that a client can see. A round of consensus that applies
- * no update may still have to commit the key's state, or its absence, under a new ballot. And a
- * repeat of a degraded write may replace that write with an unmarked copy.
+ * no update may still have to commit the key's state, or its absence, under a new ballot. And
+ * the marked and the unmarked copy of a degraded write may replace each other.
  */
 export function isRestatement(entry: Entry, replaced: EntryHeader | undefined): boolean {
   const hadValue = replaced !== undefined && hasValue(replaced);
@@ -155,7 +155,7 @@ export function isRestatement(entry: Entry, replaced: EntryHeader | undefined): 
     return false;
   }
   if (ballotOf(entry.version) === "") {
-    return replaced !== undefined && isUnmarkedCopy(entry.version, replaced.version);
+    return isUnmarkedCopy(entry, replaced) || isUnmarkedCopy(replaced, entry);
   }
 
   const version = withoutBallot(entry.version);
@@ -163,6 +163,12 @@ export function isRestatement(entry: Entry, replaced: EntryHeader | undefined): 
   return isAbsence || version === withoutBallot(replaced?.version ?? "");
 }
 
-function isUnmarkedCopy(version: string, other: string): boolean {
-  return isMarkedDegraded(other) && version === firstStamp(other);
+/** Whether two records are the same write, of which only the second is marked as degraded. */
+export function isUnmarkedCopy(
+  record: KeyVersion | undefined,
+  { version }: Partial<KeyVersion> = {},
+): boolean {
+  return (
+    version !== undefined && isMarkedDegraded(version) && record?.version === firstStamp(version)
+  );
 }

@@ -18,7 +18,9 @@
 // So far, versions compare as strings. That lets a write win over every update that has missed it,
 // which is right if the two were concurrent. But a *degraded* write, whose coordinator could not
 // reach a majority, can be hours old when it arrives, and would erase all updates since. Its
-// version is therefore marked, with the lowest ballot, and competes by the last stamp alone.
+// version is therefore marked, with the lowest ballot, and competes by the last stamp alone. A
+// write that degrades only after it was sent is *demoted*: the marked copy replaces the unmarked
+// one.
 //
 // The price is that the order is not transitive. If an update has missed a write, and a degraded
 // write is dated between the two, each of the three supersedes one of the others. Replicas still

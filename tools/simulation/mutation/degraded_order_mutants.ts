@@ -8,6 +8,24 @@ export const DEGRADED_ORDER_MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "stamp",
     caughtBy: "updates-after-degraded-writes",
   },
+  "order: a write that degrades once it is sent is not demoted": {
+    file: "replication/coordinator/policy/prefer_quorum.ts",
+    original: "{ isDemoted: true }",
+    replacement: "{}",
+    caughtBy: "link-fails-between-round-trips-of-3",
+  },
+  "order: a replica stores a write after its deadline, although it has voted since": {
+    file: "replication/replica/write.ts",
+    original: "deadline > 0 &&",
+    replacement: "false &&",
+    caughtBy: "link-fails-between-round-trips-of-5",
+  },
+  "order: a write that was late keeps its deadline": {
+    file: "replication/replica/late_writes.ts",
+    original: "Math.max(this.time, refusedAt + this.#allowanceMs)",
+    replacement: "this.time",
+    caughtBy: "slow-write-beside-updates",
+  },
   "order: versions compare as strings": {
     file: "store/model/version.ts",
     original: "isMarkedDegraded(a) === isMarkedDegraded(b)",

@@ -5,7 +5,6 @@ import { ClientRequest } from "@dnd/replication";
 import { versionTime } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { tolerateFault } from "../cluster/errors.ts";
-import type { Rpc } from "../cluster/network.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { chance, randomInt } from "../prng.ts";
@@ -16,8 +15,6 @@ const MAX_UPDATE_DELAY_MS = 5 * SECOND_MS;
 
 export class OutageCounters {
   readonly #cluster: SimulatedCluster;
-  /** The writes in progress that no peer has answered a lookup for. */
-  readonly #unansweredKeys = new Set<string>();
   /** The acknowledged increments that are dated after their counter's degraded write. */
   readonly #laterUpdates: { key: string; bit: number }[] = [];
   #keyCount = 0;
@@ -31,33 +28,16 @@ export class OutageCounters {
     return this.#laterUpdates.length;
   }
 
-  /**
-   * Must be called for each RPC that is answered. A write that finds a majority for its lookup, and
-   * degrades only afterwards, is not marked. Its response does not tell it from the others.
-   */
-  observe({ name, body }: Rpc): void {
-    for (const key of name === "Read" ? this.#unansweredKeys : []) {
-      if (Buffer.from(body).includes(key)) {
-        this.#unansweredKeys.delete(key);
-      }
-    }
-  }
-
   /** Writes a new counter through a node that is up. The increments follow in the background. */
   async write({ replicator }: SimulatedNode): Promise<void> {
     const key = `outage/${this.#keyCount++}/counter`;
     const request = new ClientRequest();
     const write = putOrDelete(key, chance(1 / 2) ? Buffer.from("0") : undefined);
-    this.#unansweredKeys.add(key);
-    try {
-      const { entry } = await replicator.coordinator.execute(write, { request });
-      if (request.isDegraded && this.#unansweredKeys.has(key)) {
-        for (const [index, node] of this.#cluster.nodes.entries()) {
-          this.#increment(node, { key, bit: 2 ** index }, entry.version).catch(tolerateFault);
-        }
+    const { entry } = await replicator.coordinator.execute(write, { request });
+    if (request.isDegraded) {
+      for (const [index, node] of this.#cluster.nodes.entries()) {
+        this.#increment(node, { key, bit: 2 ** index }, entry.version).catch(tolerateFault);
       }
-    } finally {
-      this.#unansweredKeys.delete(key);
     }
   }
 

@@ -73,9 +73,7 @@ export function randomRun(seed: number, copyMethod: CopyMethod = "keys"): Promis
     });
 
     const traffic = createHash("sha1");
-    cluster.network.onResponse = (rpc, response) => {
-      checker.outageCounters.observe(rpc);
-      const { name, body } = rpc;
+    cluster.network.onResponse = ({ name, body }, response) => {
       for (const message of [body, response]) {
         traffic.update(withoutRandomIds(name, message));
       }

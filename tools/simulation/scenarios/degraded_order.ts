@@ -4,6 +4,7 @@ import { ClientRequest } from "@dnd/replication";
 import { derivedVersion, markDegraded, nextVersion, withBallot } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
+import type { Rpc } from "../cluster/network.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertFitForClients, expireRegisters } from "../cluster/registers.ts";
 import type { RepeatableWrite } from "../history/repeating_client.ts";
@@ -21,7 +22,7 @@ import {
   timed,
   withCopies,
 } from "./copies.ts";
-import { KEY, textEntry } from "./fixtures.ts";
+import { KEY, rankNodes, textEntry } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
 const RECOVERY = { timeoutMs: 120 * SECOND_MS };
@@ -40,6 +41,29 @@ async function sendDegraded(node: SimulatedNode, write: RepeatableWrite): Promis
   const { entry } = await node.replicator.coordinator.execute(write, { request });
   invariant(request.isDegraded, `A ${write.op} on ${node.id} was not degraded`);
   return assertFitForClients(entry);
+}
+
+/**
+ * Cuts a node off when it sends its next write. The returned function delivers that write to the
+ * replicas, as a proxy would once the link is back.
+ */
+function failAtFirstWrite(cluster: SimulatedCluster, node: SimulatedNode): () => Promise<void> {
+  const firstWrites = new Map<string, Uint8Array>();
+  cluster.network.shouldDrop = ({ name, from, to, body }) => {
+    if (name === "Replicate" && from === node.id) {
+      cluster.network.isolate([node]);
+      firstWrites.getOrInsert(to, body);
+    }
+    return false;
+  };
+
+  return async () => {
+    invariant(firstWrites.size > 0, "No write was on its way");
+    for (const receiver of cluster.nodes.filter(({ id }) => firstWrites.has(id))) {
+      const body = firstWrites.get(receiver.id) as Uint8Array;
+      await receiver.replicator.handleRpc("Replicate", body, node.id);
+    }
+  };
 }
 
 function claim(key: string, owner: string) {
@@ -95,6 +119,54 @@ export const DEGRADED_ORDER_SCENARIOS: readonly Scenario[] = [
       assertStored(cluster.nodes, { key: "claim", value: "alice" });
       await assertValue(lone, 100);
       assertStored(cluster.nodes, { key: "reset", value: "0" });
+    },
+  },
+  ...[3, 5].map((size) => ({
+    id: `link-fails-between-round-trips-of-${size}`,
+    title: `keeps the updates after a write that degrades once it is sent, on ${size} nodes`,
+    size,
+    replicationFactor: 3,
+    async run(cluster: SimulatedCluster) {
+      const ranking = rankNodes(cluster, KEY);
+      const [writer, isolated] = [ranking[0], ranking[size - 1] as SimulatedNode];
+      await send(writer, putOf(100), { w: "all" });
+      const deliverHeldWrites = failAtFirstWrite(cluster, isolated);
+
+      await sendDegraded(isolated, putOf(100));
+      await sleep(5 * SECOND_MS);
+      await send(writer, { op: "increment", key: KEY, by: -30 });
+      await deliverHeldWrites();
+
+      cluster.network.heal();
+      await sleep(RECONNECT_MS);
+      await assertBecomesHealthy(cluster.nodes, RECOVERY);
+      assertStored(ranking.slice(0, 3), { key: KEY, value: 70 });
+    },
+  })),
+  {
+    id: "slow-write-beside-updates",
+    title: "stores a write on a majority although it takes seconds to arrive, beside updates",
+    size: 5,
+    replicationFactor: 3,
+    async run(cluster) {
+      const [updater, , , writer] = rankNodes(cluster, KEY);
+      const isSlow = ({ name, from }: Rpc) => name === "Replicate" && from === writer.id;
+      cluster.network.serviceDelayMs = (rpc) => (isSlow(rpc) ? 700 : 0);
+      let isWriting = true;
+      const updating = (async () => {
+        while (isWriting) {
+          await send(updater, ADD_ONE);
+        }
+      })();
+
+      const request = new ClientRequest();
+      const writing = writer.replicator.coordinator.execute(putOf(1_000_000), { request });
+      await writing.finally(() => (isWriting = false));
+      await updating;
+
+      invariant(!request.isDegraded, "A slow write was degraded");
+      const { entry } = await send(updater, ADD_ONE);
+      invariant(Number(Buffer.from(entry.value ?? [])) > 1_000_000, "A slow write was lost");
     },
   },
   {

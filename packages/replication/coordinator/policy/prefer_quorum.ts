@@ -11,8 +11,10 @@
 // second version. Paxos is given only strict replicas, and so never degrades.
 import { hasCode } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
+import { isMarkedDegraded, markDegraded } from "@dnd/store/replica";
 import type { NodeContext } from "../../context.ts";
 import { OUTAGE_CONFIRMATION_MS } from "../../link/link.ts";
+import { WriteDeadline } from "../../replica/late_writes.ts";
 import { isOverload } from "../../rpc/transport.ts";
 import type { Acks, Found, LookupDetail, Replicas } from "../replicas.ts";
 import { hasNewMember, isDiskStalled, isOutOfReach } from "./availability.ts";
@@ -20,7 +22,7 @@ import { hasWritableFallback, writeToFallbacks } from "./fallbacks.ts";
 import { isStorageFailure } from "./failures.ts";
 import type { Consistency } from "./levels.ts";
 import { Quorum } from "./quorum.ts";
-import type { CallState } from "./quorum_call.ts";
+import type { CallState, QuorumResult } from "./quorum_call.ts";
 import { countQuorum } from "./tally.ts";
 
 /** On how many disks a degraded write is stored, if that many nodes are reachable. */
@@ -46,7 +48,26 @@ export class PreferQuorum implements Replicas {
   }
 
   async #storeEntry(entry: Entry): Promise<Acks> {
-    const result = await this.#quorum.replicate(entry);
+    if (isMarkedDegraded(entry.version)) {
+      return this.#completeDegraded(entry, await this.#quorum.replicate(entry));
+    }
+
+    const deadline = new WriteDeadline(this.#context.map.clock);
+    const result = await this.#quorum.replicate(entry, { deadline });
+    const acks = this.#quorum.toAcks(entry.key, result);
+    if (!acks.isDegraded) {
+      return acks;
+    }
+
+    // The majority has gone since the lookup. Demote the copies, or they would later erase the
+    // updates that the majority makes meanwhile. The deadline stops those that are on their way.
+    const marked = { ...entry, version: markDegraded(entry.version), shortTombstone: false };
+    const demotion = await this.#quorum.replicate(marked, { isDemoted: true });
+    return { ...(await this.#completeDegraded(marked, demotion)), isDegraded: true };
+  }
+
+  /** Adds fallbacks to a marked entry that too few replicas have stored. */
+  async #completeDegraded(entry: Entry, result: QuorumResult): Promise<Acks> {
     const acks = this.#quorum.toAcks(entry.key, result);
     if (!acks.isDegraded) {
       return acks;

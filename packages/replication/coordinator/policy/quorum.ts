@@ -4,7 +4,7 @@ import { DndError, hasCode } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { compareVersions, hasValue, supersedes } from "@dnd/store/replica";
 import type { NodeContext } from "../../context.ts";
-import type { ReadResponse, ReplicaResponse } from "../../replica/replica.ts";
+import type { ReadResponse, ReplicaResponse, WriteTerms } from "../../replica/replica.ts";
 import type { Acks, Found, LookupDetail, Reach } from "../replicas.ts";
 import { KeyRead, newestResponse } from "./key_read.ts";
 import { type Consistency, requiredResponses } from "./levels.ts";
@@ -17,6 +17,13 @@ import {
   type QuorumRequest,
   type QuorumResult,
 } from "./quorum_call.ts";
+
+interface ReplicateOptions extends Pick<WriteTerms, "deadline" | "isDemoted"> {
+  /** Default: as many replicas as the level requires. */
+  required?: number;
+  /** In-sync replicas that have just shown the entry, and are not sent it again. */
+  holderIds?: readonly string[] | undefined;
+}
 
 /** The quorums of one request. */
 export class Quorum {
@@ -43,11 +50,10 @@ export class Quorum {
   }
 
   /** Sends an entry to all replicas, and waits until as many as the level requires have it. */
-  replicate(
-    entry: Entry,
-    required: number = this.requiredFor(partitionOf(entry.key)),
-    holderIds?: readonly string[],
-  ): Promise<QuorumResult> {
+  replicate(entry: Entry, options: ReplicateOptions = {}): Promise<QuorumResult> {
+    const { required = this.requiredFor(partitionOf(entry.key)), holderIds } = options;
+    const { deadline, isDemoted } = options;
+    const terms = { priority: this.#context.priority, deadline, isDemoted };
     this.#context.hints.addForDownReplicas(entry.key);
     return this.#run(entry.key, {
       kind: "write",
@@ -56,7 +62,7 @@ export class Quorum {
       send: (replica, id) =>
         holderIds?.includes(id) === true
           ? Promise.resolve({ isInSync: true })
-          : replica.replicate(entry, this.#context),
+          : replica.replicate(entry, terms),
     });
   }
 
@@ -97,7 +103,7 @@ export class Quorum {
     events.emit("readRepair");
     const level = reach === "majority" ? "quorum" : this.#consistency.level;
     const required = requiredResponses(placement, level, partitionOf(entry.key));
-    const result = await this.replicate(entry, required, holderIds);
+    const result = await this.replicate(entry, { required, holderIds });
     if (!result.isAccepted) {
       const reason = `read repair did not reach a quorum (${result.shortfall})`;
       throw new DndError(result.errorCode, `Cannot read ${JSON.stringify(entry.key)}: ${reason}`);

@@ -2,9 +2,10 @@
 //
 // Unlike Dynamo's sloppy quorums, these are strict: no fallback counts in them, so any two quorums
 // of a partition intersect. That also holds during rebalancing, because a quorum is a majority of
-// all members that the routing table lists for the partition, old and new. rebalance/transfer.ts
-// explains how a handoff preserves this. While too few replicas are in sync, all replicas together
-// are a quorum for one key as well (tally.ts).
+// the members that the routing table lists for the partition, old and new, apart from those that
+// have answered that they are not in sync. rebalance/transfer.ts explains how a handoff preserves
+// this. While too few replicas are in sync, all replicas together are a quorum for one key as well
+// (tally.ts).
 //
 // A quorum shrinks when a replica releases the partition, so reads and votes from before a release
 // are requested again. See `RoutingTable.wasReleasedSince`.
