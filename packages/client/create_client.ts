@@ -49,8 +49,7 @@ export interface ClientOptions extends TlsOptions, DegradedOptions {
   timeoutMs?: number | undefined;
   /**
    * The default `r` and `w` of all calls. Default: none is sent, so the node decides, which is
-   * normally for `prefer-quorum`. An application with transactions should use `quorum`, because a
-   * degraded write can undo part of a committed transaction.
+   * normally for `prefer-quorum`. With that level named here, `get()` returns degraded values too.
    */
   consistency?: (typeof CLIENT_LEVELS)[number] | undefined;
   /**

@@ -63,7 +63,7 @@ import { convertV4MiniflareOptions, Miniflare } from "miniflare";
 const options = convertV4MiniflareOptions({
   modules: true,
   scriptPath: "dist/worker.js",
-  compatibilityDate: "2024-11-11",
+  compatibilityDate: "2025-05-05",
   bindings: { DND_URL: process.env.DND_URL },
   cf: false,
 });
