@@ -11,7 +11,7 @@ import { KEY } from "./fixtures.ts";
 /** Checks the local stores of some nodes. A value of undefined means that the key is absent. */
 export function assertStored(
   nodes: readonly SimulatedNode[],
-  { key, value }: { key: string; value: string | undefined },
+  { key, value }: { key: string; value: string | number | undefined },
 ): void {
   for (const { id, map } of nodes) {
     const actual = map.get(key);
