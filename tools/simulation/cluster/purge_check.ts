@@ -2,8 +2,10 @@ import { type EntryHeader, isInternalKey } from "@dnd/protocol";
 import {
   assertInvariant,
   compareVersions,
+  firstStamp,
   hasValue,
   isDueForGc,
+  markDegraded,
   versionTime,
 } from "@dnd/store/replica";
 import { MINUTE_MS } from "../virtual_time.ts";
@@ -27,9 +29,12 @@ export function assertSafeToPurge(
     : !hasValue(header) && isDueForGc(header, now, horizon);
 
   const otherDisks = members.filter((member) => member !== node).map(({ disk }) => disk);
-  const hasOtherCopy = otherDisks.some(
-    (disk) => compareVersions(disk.versionOf(key) ?? "", version) >= 0,
-  );
+  // A coordinator may have demoted the copies of this write, which keeps its value.
+  const demoted = version === firstStamp(version) ? markDegraded(version) : version;
+  const hasOtherCopy = otherDisks.some((disk) => {
+    const least = disk.hasEverStored(key, demoted) ? demoted : version;
+    return compareVersions(disk.versionOf(key) ?? "", least) >= 0;
+  });
   const hasCopyRotted = otherDisks.some((disk) => disk.rottedKeys.has(key));
   // A tombstone that has reached this node late has a longer grace than the others' copies had.
   const isPurgedElsewhere =
