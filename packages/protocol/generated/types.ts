@@ -15,9 +15,7 @@ export declare namespace dnd {
         interface IEntry extends dnd.v1.Entry.$Properties {
         }
 
-        /**
-         * One version of one key. Nodes store entries and send them to each other in the same form.
-         */
+        /** One version of one key. Nodes store entries and send them to each other in the same form. */
         class Entry {
 
             /**
@@ -33,8 +31,8 @@ export declare namespace dnd {
             key: string;
 
             /**
-             * Orders the writes of the key. A version has 19, 38 or 57 base-36 digits; see
-             * "Versions" in SPEC.md for their order.
+             * Orders the writes of the key. A version has 19, 38 or 57 base-36 digits; see "Versions" in
+             * SPEC.md for their order.
              */
             version: string;
 
@@ -42,30 +40,28 @@ export declare namespace dnd {
             contentType: (string|null);
 
             /**
-             * The value, at most 16 MiB. An entry without a value is a tombstone: the key is
-             * deleted. An empty value is still a value.
+             * The value, at most 16 MiB. An entry without a value is a tombstone: the key is deleted. An
+             * empty value is still a value.
              */
             value: (Uint8Array|null);
 
             /**
-             * From this time on, the entry counts as a tombstone with the same version. Absent if
-             * the entry does not expire.
+             * From this time on, the entry counts as a tombstone with the same version. Absent if the entry
+             * does not expire.
              */
             expiresAt: (number|null);
 
             /**
              * The grace period of the tombstone is one hour instead of seven days. It counts from
-             * `received_at`, or else `expires_at`, and is rounded up to a full hour. A writer may
-             * set this only if the entry replaces nothing that it has seen, or an entry that had
-             * this flag and expired no later. A replica clears the flag if that does not hold for
-             * the entry that it has itself.
+             * `received_at`, or else `expires_at`, and is rounded up to a full hour. A writer may set this only
+             * if the entry replaces nothing that it has seen, or an entry that had this flag and expired no
+             * later. A replica clears the flag if that does not hold for the entry that it has itself.
              */
             shortTombstone: boolean;
 
             /**
-             * When a replica received this entry, if it replaced an older one there more than an
-             * hour after it was deleted or had expired. The seven days of its tombstone then count
-             * from this time.
+             * When a replica received this entry, if it replaced an older one there more than an hour after
+             * it was deleted or had expired. The seven days of its tombstone then count from this time.
              */
             receivedAt: (number|null);
         }
@@ -79,41 +75,37 @@ export declare namespace dnd {
                 key?: string;
 
                 /**
-                 * Orders the writes of the key. A version has 19, 38 or 57 base-36 digits; see
-                 * "Versions" in SPEC.md for their order.
+                 * Orders the writes of the key. A version has 19, 38 or 57 base-36 digits; see "Versions" in
+                 * SPEC.md for their order.
                  */
                 version?: string;
 
-                /**
-                 * The media type of the value, at most 256 bytes. Absent means application/json.
-                 */
+                /** The media type of the value, at most 256 bytes. Absent means application/json. */
                 contentType?: (string|null);
 
                 /**
-                 * The value, at most 16 MiB. An entry without a value is a tombstone: the key is
-                 * deleted. An empty value is still a value.
+                 * The value, at most 16 MiB. An entry without a value is a tombstone: the key is deleted. An
+                 * empty value is still a value.
                  */
                 value?: (Uint8Array|null);
 
                 /**
-                 * From this time on, the entry counts as a tombstone with the same version. Absent
-                 * if the entry does not expire.
+                 * From this time on, the entry counts as a tombstone with the same version. Absent if the entry
+                 * does not expire.
                  */
                 expiresAt?: (number|null);
 
                 /**
-                 * The grace period of the tombstone is one hour instead of seven days. It counts
-                 * from `received_at`, or else `expires_at`, and is rounded up to a full hour. A
-                 * writer may set this only if the entry replaces nothing that it has seen, or an
-                 * entry that had this flag and expired no later. A replica clears the flag if that
-                 * does not hold for the entry that it has itself.
+                 * The grace period of the tombstone is one hour instead of seven days. It counts from
+                 * `received_at`, or else `expires_at`, and is rounded up to a full hour. A writer may set this only
+                 * if the entry replaces nothing that it has seen, or an entry that had this flag and expired no
+                 * later. A replica clears the flag if that does not hold for the entry that it has itself.
                  */
                 shortTombstone?: boolean;
 
                 /**
-                 * When a replica received this entry, if it replaced an older one there more than
-                 * an hour after it was deleted or had expired. The seven days of its tombstone then
-                 * count from this time.
+                 * When a replica received this entry, if it replaced an older one there more than an hour after
+                 * it was deleted or had expired. The seven days of its tombstone then count from this time.
                  */
                 receivedAt?: (number|null);
 
@@ -133,8 +125,8 @@ export declare namespace dnd {
         }
 
         /**
-         * What a replica knows about an entry without reading its value. A header can be compared,
-         * but it cannot be stored or replicated.
+         * What a replica knows about an entry without reading its value. A header can be compared, but it
+         * cannot be stored or replicated.
          */
         class EntryHeader {
 
@@ -192,9 +184,7 @@ export declare namespace dnd {
                 /** See Entry.received_at. */
                 receivedAt?: (number|null);
 
-                /**
-                 * The media type of the value. Present only in response to ReadRequest.omit_values.
-                 */
+                /** The media type of the value. Present only in response to ReadRequest.omit_values. */
                 contentType?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -257,10 +247,10 @@ export declare namespace dnd {
         /**
          * The payload of one datagram. It may combine several of the messages below.
          *
-         * A packet is accepted if it has the receiver's `cluster_id`. One without a `cluster_id` is
-         * accepted if its sender is a member, if `recipient` is the receiver, or if `join` is set.
-         * Otherwise the receiver answers its Ping with an Ack that has no recipient, and ignores
-         * the rest. See "Cluster ids" in SPEC.md.
+         * A packet is accepted if it has the receiver's `cluster_id`. One without a `cluster_id` is accepted
+         * if its sender is a member, if `recipient` is the receiver, or if `join` is set. Otherwise the
+         * receiver answers its Ping with an Ack that has no recipient, and ignores the rest.
+         * See "Cluster ids" in SPEC.md.
          */
         class Packet {
 
@@ -280,24 +270,21 @@ export declare namespace dnd {
             sender: string;
 
             /**
-             * The sender's current incarnation, from which the receiver can tell that its record of
-             * the sender is out of date.
+             * The sender's current incarnation, from which the receiver can tell that its record of the
+             * sender is out of date.
              */
             incarnation: number;
 
             /**
-             * The digest of the sender's whole member list (see SyncRequest), or 0 if not provided.
-             * A receiver whose own digest keeps differing sends a SyncRequest.
+             * The digest of the sender's whole member list (see SyncRequest), or 0 if not provided. A
+             * receiver whose own digest keeps differing sends a SyncRequest.
              */
             membershipDigest: number;
 
             /** Asks the receiver to reply with a MemberUpdate about itself. */
             requestState: boolean;
 
-            /**
-             * The updates answer a SyncRequest but are incomplete, so the receiver should send
-             * another.
-             */
+            /** The updates answer a SyncRequest but are incomplete, so the receiver should send another. */
             hasMore: boolean;
 
             /** A direct probe. */
@@ -316,8 +303,8 @@ export declare namespace dnd {
             syncRequest: (dnd.v1.SyncRequest|null);
 
             /**
-             * Piggybacked membership changes. If the sender considers the receiver anything but
-             * alive, its record of the receiver is included, so that the receiver can refute it.
+             * Piggybacked membership changes. If the sender considers the receiver anything but alive, its
+             * record of the receiver is included, so that the receiver can refute it.
              */
             updates: dnd.v1.MemberUpdate[];
 
@@ -328,8 +315,8 @@ export declare namespace dnd {
             join: boolean;
 
             /**
-             * The id of the sender's cluster: 16 lowercase hexadecimal digits. A tool, or a member
-             * that does not forward updates, may leave it empty.
+             * The id of the sender's cluster: 16 lowercase hexadecimal digits. A tool, or a member that does
+             * not forward updates, may leave it empty.
              */
             clusterId: string;
 
@@ -337,14 +324,14 @@ export declare namespace dnd {
             invitation: (dnd.v1.Invitation|null);
 
             /**
-             * Set only by a node that is waiting for a cluster id: its advertised host:port. Such a
-             * packet is never accepted.
+             * Set only by a node that is waiting for a cluster id: its advertised host:port. Such a packet is
+             * never accepted.
              */
             waitingAddress: string;
 
             /**
-             * The sender's MemberUpdate.ephemeral, for receivers that have no update about it. dnd
-             * nodes with and without a data directory refuse to share a cluster.
+             * The sender's MemberUpdate.ephemeral, for receivers that have no update about it. dnd nodes with
+             * and without a data directory refuse to share a cluster.
              */
             ephemeral: boolean;
         }
@@ -361,24 +348,21 @@ export declare namespace dnd {
                 sender?: string;
 
                 /**
-                 * The sender's current incarnation, from which the receiver can tell that its
-                 * record of the sender is out of date.
+                 * The sender's current incarnation, from which the receiver can tell that its record of the
+                 * sender is out of date.
                  */
                 incarnation?: number;
 
                 /**
-                 * The digest of the sender's whole member list (see SyncRequest), or 0 if not
-                 * provided. A receiver whose own digest keeps differing sends a SyncRequest.
+                 * The digest of the sender's whole member list (see SyncRequest), or 0 if not provided. A
+                 * receiver whose own digest keeps differing sends a SyncRequest.
                  */
                 membershipDigest?: number;
 
                 /** Asks the receiver to reply with a MemberUpdate about itself. */
                 requestState?: boolean;
 
-                /**
-                 * The updates answer a SyncRequest but are incomplete, so the receiver should send
-                 * another.
-                 */
+                /** The updates answer a SyncRequest but are incomplete, so the receiver should send another. */
                 hasMore?: boolean;
 
                 /** A direct probe. */
@@ -397,23 +381,20 @@ export declare namespace dnd {
                 syncRequest?: (dnd.v1.SyncRequest.$Properties|null);
 
                 /**
-                 * Piggybacked membership changes. If the sender considers the receiver anything but
-                 * alive, its record of the receiver is included, so that the receiver can refute
-                 * it.
+                 * Piggybacked membership changes. If the sender considers the receiver anything but alive, its
+                 * record of the receiver is included, so that the receiver can refute it.
                  */
                 updates?: dnd.v1.MemberUpdate.$Properties[];
 
-                /**
-                 * The member id of the intended receiver, or empty if the sender does not know it.
-                 */
+                /** The member id of the intended receiver, or empty if the sender does not know it. */
                 recipient?: string;
 
                 /** The destination address is one of the sender's seeds. */
                 join?: boolean;
 
                 /**
-                 * The id of the sender's cluster: 16 lowercase hexadecimal digits. A tool, or a
-                 * member that does not forward updates, may leave it empty.
+                 * The id of the sender's cluster: 16 lowercase hexadecimal digits. A tool, or a member that does
+                 * not forward updates, may leave it empty.
                  */
                 clusterId?: string;
 
@@ -421,14 +402,14 @@ export declare namespace dnd {
                 invitation?: (dnd.v1.Invitation.$Properties|null);
 
                 /**
-                 * Set only by a node that is waiting for a cluster id: its advertised host:port.
-                 * Such a packet is never accepted.
+                 * Set only by a node that is waiting for a cluster id: its advertised host:port. Such a packet is
+                 * never accepted.
                  */
                 waitingAddress?: string;
 
                 /**
-                 * The sender's MemberUpdate.ephemeral, for receivers that have no update about it.
-                 * dnd nodes with and without a data directory refuse to share a cluster.
+                 * The sender's MemberUpdate.ephemeral, for receivers that have no update about it. dnd nodes with
+                 * and without a data directory refuse to share a cluster.
                  */
                 ephemeral?: boolean;
 
@@ -447,9 +428,7 @@ export declare namespace dnd {
         interface IInvitation extends dnd.v1.Invitation.$Properties {
         }
 
-        /**
-         * What a seed needs to know in order to decide whether it belongs in the sender's cluster.
-         */
+        /** What a seed needs to know in order to decide whether it belongs in the sender's cluster. */
         class Invitation {
 
             /**
@@ -494,9 +473,7 @@ export declare namespace dnd {
         interface IPing extends dnd.v1.Ping.$Properties {
         }
 
-        /**
-         * A probe. The node at the destination address responds with an Ack, whatever its id is.
-         */
+        /** A probe. The node at the destination address responds with an Ack, whatever its id is. */
         class Ping {
 
             /**
@@ -550,16 +527,10 @@ export declare namespace dnd {
             /** The sequence number of the Ping or PingRequest. */
             sequence: number;
 
-            /**
-             * The sender's wall clock, which `dnd doctor` compares with its own. It is 0 in a
-             * relayed Ack.
-             */
+            /** The sender's wall clock, which `dnd doctor` compares with its own. It is 0 in a relayed Ack. */
             timeMs: number;
 
-            /**
-             * Set only when relaying the result of a PingRequest: the id of the member that
-             * answered.
-             */
+            /** Set only when relaying the result of a PingRequest: the id of the member that answered. */
             targetId: string;
         }
 
@@ -571,16 +542,10 @@ export declare namespace dnd {
                 /** The sequence number of the Ping or PingRequest. */
                 sequence?: number;
 
-                /**
-                 * The sender's wall clock, which `dnd doctor` compares with its own. It is 0 in a
-                 * relayed Ack.
-                 */
+                /** The sender's wall clock, which `dnd doctor` compares with its own. It is 0 in a relayed Ack. */
                 timeMs?: number;
 
-                /**
-                 * Set only when relaying the result of a PingRequest: the id of the member that
-                 * answered.
-                 */
+                /** Set only when relaying the result of a PingRequest: the id of the member that answered. */
                 targetId?: string;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -599,8 +564,8 @@ export declare namespace dnd {
         }
 
         /**
-         * Asks the receiver to probe a third member (SWIM's ping-req). The receiver responds with
-         * an Ack that has `target_id`, or with a Nack.
+         * Asks the receiver to probe a third member (SWIM's ping-req). The receiver responds with an Ack
+         * that has `target_id`, or with a Nack.
          */
         class PingRequest {
 
@@ -619,10 +584,7 @@ export declare namespace dnd {
             /** The host:port to probe. */
             address: string;
 
-            /**
-             * How long the receiver should wait for the target. The receiver may apply a lower
-             * limit.
-             */
+            /** How long the receiver should wait for the target. The receiver may apply a lower limit. */
             timeoutMs: number;
         }
 
@@ -637,10 +599,7 @@ export declare namespace dnd {
                 /** The host:port to probe. */
                 address?: string;
 
-                /**
-                 * How long the receiver should wait for the target. The receiver may apply a lower
-                 * limit.
-                 */
+                /** How long the receiver should wait for the target. The receiver may apply a lower limit. */
                 timeoutMs?: number;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -659,8 +618,8 @@ export declare namespace dnd {
         }
 
         /**
-         * Reports that the target of a PingRequest did not answer in time. Receiving it shows the
-         * requester that its own network works (Lifeguard).
+         * Reports that the target of a PingRequest did not answer in time. Receiving it shows the requester
+         * that its own network works (Lifeguard).
          */
         class Nack {
 
@@ -701,15 +660,15 @@ export declare namespace dnd {
         }
 
         /**
-         * Anti-entropy for the member list. The sender divides the members into groups and sends a
-         * digest of each. The receiver responds with a MemberUpdate for every member of each group
-         * that differs, in as many as 16 packets.
+         * Anti-entropy for the member list. The sender divides the members into groups and sends a digest
+         * of each. The receiver responds with a MemberUpdate for every member of each group that differs,
+         * in as many as 16 packets.
          *
-         * A member's group is the first 8 hexadecimal digits of its id, modulo the number of
-         * groups. A member's digest is the first 8 hexadecimal digits of the SHA-256 of "<id>
-         * <generation> <incarnation> <state>", with the numbers in decimal and SUSPECT counted as
-         * ALIVE. It is 0 for an ephemeral member that is LEFT or FORGOTTEN. The digest of a group,
-         * or of the whole list, is the sum of its members' digests modulo 2^32.
+         * A member's group is the first 8 hexadecimal digits of its id, modulo the number of groups. A
+         * member's digest is the first 8 hexadecimal digits of the SHA-256 of
+         * "<id> <generation> <incarnation> <state>", with the numbers in decimal and SUSPECT counted as
+         * ALIVE. It is 0 for an ephemeral member that is LEFT or FORGOTTEN.
+         * The digest of a group, or of the whole list, is the sum of its members' digests modulo 2^32.
          */
         class SyncRequest {
 
@@ -751,14 +710,10 @@ export declare namespace dnd {
             /** The member responds to probes. */
             MEMBER_STATE_ALIVE = 1,
 
-            /**
-             * The member failed a probe, and will be declared dead unless it refutes the suspicion.
-             */
+            /** The member failed a probe, and will be declared dead unless it refutes the suspicion. */
             MEMBER_STATE_SUSPECT = 2,
 
-            /**
-             * The member did not refute a suspicion in time. It is still a member and may return.
-             */
+            /** The member did not refute a suspicion in time. It is still a member and may return. */
             MEMBER_STATE_DEAD = 3,
 
             /** The member shut down gracefully and is expected to return. */
@@ -786,8 +741,8 @@ export declare namespace dnd {
          * 3. the one with the greater incarnation, then
          * 4. the one with the greater state.
          *
-         * Only the member itself increases its generation or, until it is removed, its incarnation.
-         * That is how it refutes an update.
+         * Only the member itself increases its generation or, until it is removed, its incarnation. That
+         * is how it refutes an update.
          */
         class MemberUpdate {
 
@@ -803,24 +758,20 @@ export declare namespace dnd {
             /** The member id: 32 lowercase hexadecimal digits. */
             id: string;
 
-            /**
-             * Starts at 0, and increases each time the member rejoins after being LEFT or
-             * FORGOTTEN.
-             */
+            /** Starts at 0, and increases each time the member rejoins after being LEFT or FORGOTTEN. */
             generation: number;
 
             /**
-             * Starts at `started_at_us`, and increases whenever the member changes or defends its
-             * record. It must be less than 2^53 - 1. When a member becomes LEFT or FORGOTTEN, it is
-             * raised above that of every known tombstone, because the tombstone with the lowest one
-             * is evicted first.
+             * Starts at `started_at_us`, and increases whenever the member changes or defends its record. It
+             * must be less than 2^53 - 1. When a member becomes LEFT or FORGOTTEN, it is raised above that of
+             * every known tombstone, because the tombstone with the lowest one is evicted first.
              */
             incarnation: number;
 
             /**
-             * When the member's process started, in microseconds since the Unix epoch, but later
-             * than the incarnations of its previous process whatever the clock says. It
-             * distinguishes two processes that use the same id.
+             * When the member's process started, in microseconds since the Unix epoch, but later than the
+             * incarnations of its previous process whatever the clock says. It distinguishes two processes
+             * that use the same id.
              */
             startedAtUs: number;
 
@@ -828,9 +779,8 @@ export declare namespace dnd {
             state: dnd.v1.MemberState;
 
             /**
-             * The host:port for gossip (UDP) and RPCs (TCP), at most 200 characters. An IPv6
-             * address is written as [::1]:5000. It may be empty only if the member is LEFT or
-             * FORGOTTEN.
+             * The host:port for gossip (UDP) and RPCs (TCP), at most 200 characters. An IPv6 address is
+             * written as [::1]:5000. It may be empty only if the member is LEFT or FORGOTTEN.
              */
             address: string;
 
@@ -847,8 +797,8 @@ export declare namespace dnd {
             stalled: boolean;
 
             /**
-             * For a SUSPECT member, the ids of up to 4 members whose probes failed. Each
-             * independent confirmation shortens the suspicion timeout (Lifeguard).
+             * For a SUSPECT member, the ids of up to 4 members whose probes failed. Each independent
+             * confirmation shortens the suspicion timeout (Lifeguard).
              */
             suspectedBy: string[];
         }
@@ -861,24 +811,20 @@ export declare namespace dnd {
                 /** The member id: 32 lowercase hexadecimal digits. */
                 id?: string;
 
-                /**
-                 * Starts at 0, and increases each time the member rejoins after being LEFT or
-                 * FORGOTTEN.
-                 */
+                /** Starts at 0, and increases each time the member rejoins after being LEFT or FORGOTTEN. */
                 generation?: number;
 
                 /**
-                 * Starts at `started_at_us`, and increases whenever the member changes or defends
-                 * its record. It must be less than 2^53 - 1. When a member becomes LEFT or
-                 * FORGOTTEN, it is raised above that of every known tombstone, because the
-                 * tombstone with the lowest one is evicted first.
+                 * Starts at `started_at_us`, and increases whenever the member changes or defends its record. It
+                 * must be less than 2^53 - 1. When a member becomes LEFT or FORGOTTEN, it is raised above that of
+                 * every known tombstone, because the tombstone with the lowest one is evicted first.
                  */
                 incarnation?: number;
 
                 /**
-                 * When the member's process started, in microseconds since the Unix epoch, but
-                 * later than the incarnations of its previous process whatever the clock says. It
-                 * distinguishes two processes that use the same id.
+                 * When the member's process started, in microseconds since the Unix epoch, but later than the
+                 * incarnations of its previous process whatever the clock says. It distinguishes two processes
+                 * that use the same id.
                  */
                 startedAtUs?: number;
 
@@ -886,9 +832,8 @@ export declare namespace dnd {
                 state?: dnd.v1.MemberState;
 
                 /**
-                 * The host:port for gossip (UDP) and RPCs (TCP), at most 200 characters. An IPv6
-                 * address is written as [::1]:5000. It may be empty only if the member is LEFT or
-                 * FORGOTTEN.
+                 * The host:port for gossip (UDP) and RPCs (TCP), at most 200 characters. An IPv6 address is
+                 * written as [::1]:5000. It may be empty only if the member is LEFT or FORGOTTEN.
                  */
                 address?: string;
 
@@ -905,8 +850,8 @@ export declare namespace dnd {
                 stalled?: boolean;
 
                 /**
-                 * For a SUSPECT member, the ids of up to 4 members whose probes failed. Each
-                 * independent confirmation shortens the suspicion timeout (Lifeguard).
+                 * For a SUSPECT member, the ids of up to 4 members whose probes failed. Each independent
+                 * confirmation shortens the suspicion timeout (Lifeguard).
                  */
                 suspectedBy?: string[];
 
@@ -941,8 +886,8 @@ export declare namespace dnd {
             code: string;
 
             /**
-             * A description for people. Programs must not parse it. It names no key and no path,
-             * because the caller may pass it on to every client that had a part in the request.
+             * A description for people. Programs must not parse it. It names no key and no path, because
+             * the caller may pass it on to every client that had a part in the request.
              */
             message: string;
 
@@ -962,9 +907,8 @@ export declare namespace dnd {
                 code?: string;
 
                 /**
-                 * A description for people. Programs must not parse it. It names no key and no
-                 * path, because the caller may pass it on to every client that had a part in the
-                 * request.
+                 * A description for people. Programs must not parse it. It names no key and no path, because
+                 * the caller may pass it on to every client that had a part in the request.
                  */
                 message?: string;
 
@@ -990,8 +934,8 @@ export declare namespace dnd {
         }
 
         /**
-         * The state of the responding replica after it has handled a request. It tells the
-         * coordinator whether the response counts towards a quorum.
+         * The state of the responding replica after it has handled a request. It tells the coordinator
+         * whether the response counts towards a quorum.
          */
         class ReplicaStatus {
 
@@ -1008,16 +952,15 @@ export declare namespace dnd {
             inSyncPartitions: Uint8Array;
 
             /**
-             * The digest of the replica's routing table; see "Digests" in SPEC.md. If the caller's
-             * digest differs, the caller may have missed a replica, and calls SyncRoutingTable
-             * before it relies on the response.
+             * The digest of the replica's routing table; see "Digests" in SPEC.md. If the caller's digest
+             * differs, the caller may have missed a replica, and calls SyncRoutingTable before it relies on
+             * the response.
              */
             routingDigest: number;
 
             /**
-             * The full hour after which the replica's last pass began, in Unix milliseconds, or 0.
-             * If the purge horizon has reached it, its entries must not be used; see "Purge
-             * horizon" in SPEC.md.
+             * The full hour after which the replica's last pass began, in Unix milliseconds, or 0. If the purge
+             * horizon has reached it, its entries must not be used; see "Purge horizon" in SPEC.md.
              */
             repairedAt: (number|null);
         }
@@ -1031,16 +974,15 @@ export declare namespace dnd {
                 inSyncPartitions?: Uint8Array;
 
                 /**
-                 * The digest of the replica's routing table; see "Digests" in SPEC.md. If the
-                 * caller's digest differs, the caller may have missed a replica, and calls
-                 * SyncRoutingTable before it relies on the response.
+                 * The digest of the replica's routing table; see "Digests" in SPEC.md. If the caller's digest
+                 * differs, the caller may have missed a replica, and calls SyncRoutingTable before it relies on
+                 * the response.
                  */
                 routingDigest?: number;
 
                 /**
-                 * The full hour after which the replica's last pass began, in Unix milliseconds, or
-                 * 0. If the purge horizon has reached it, its entries must not be used; see "Purge
-                 * horizon" in SPEC.md.
+                 * The full hour after which the replica's last pass began, in Unix milliseconds, or 0. If the purge
+                 * horizon has reached it, its entries must not be used; see "Purge horizon" in SPEC.md.
                  */
                 repairedAt?: (number|null);
 
@@ -1075,9 +1017,9 @@ export declare namespace dnd {
             $unknowns?: Uint8Array[];
 
             /**
-             * At most one registration for each member. An empty registration clears an older one.
-             * A node keeps only the latest 256 of them, and ignores those of members that it has no
-             * registration for.
+             * At most one registration for each member. An empty registration clears an older one. A node
+             * keeps only the latest 256 of them, and ignores those of members that it has no registration
+             * for.
              */
             registrations: dnd.v1.Registration[];
 
@@ -1085,8 +1027,8 @@ export declare namespace dnd {
             replicationFactor: number;
 
             /**
-             * The version of `replication_factor`, in the format of Entry.version; the greater one
-             * wins. Empty if the replication factor has not been decided yet.
+             * The version of `replication_factor`, in the format of Entry.version; the greater one wins.
+             * Empty if the replication factor has not been decided yet.
              */
             replicationFactorVersion: string;
 
@@ -1100,9 +1042,9 @@ export declare namespace dnd {
             interface $Properties {
 
                 /**
-                 * At most one registration for each member. An empty registration clears an older
-                 * one. A node keeps only the latest 256 of them, and ignores those of members that
-                 * it has no registration for.
+                 * At most one registration for each member. An empty registration clears an older one. A node
+                 * keeps only the latest 256 of them, and ignores those of members that it has no registration
+                 * for.
                  */
                 registrations?: dnd.v1.Registration.$Properties[];
 
@@ -1110,8 +1052,8 @@ export declare namespace dnd {
                 replicationFactor?: number;
 
                 /**
-                 * The version of `replication_factor`, in the format of Entry.version; the greater
-                 * one wins. Empty if the replication factor has not been decided yet.
+                 * The version of `replication_factor`, in the format of Entry.version; the greater one wins.
+                 * Empty if the replication factor has not been decided yet.
                  */
                 replicationFactorVersion?: string;
 
@@ -1145,19 +1087,13 @@ export declare namespace dnd {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /**
-             * A full hour in Unix milliseconds, or 0 if there is no horizon yet. The later one
-             * wins.
-             */
+            /** A full hour in Unix milliseconds, or 0 if there is no horizon yet. The later one wins. */
             timeMs: number;
 
             /** At most 256, and one for each member. */
             holds: dnd.v1.HorizonHold[];
 
-            /**
-             * How often a horizon in the future has been withdrawn. The time of the higher
-             * generation wins.
-             */
+            /** How often a horizon in the future has been withdrawn. The time of the higher generation wins. */
             generation: number;
         }
 
@@ -1166,19 +1102,13 @@ export declare namespace dnd {
             /** Properties of a PurgeHorizon. */
             interface $Properties {
 
-                /**
-                 * A full hour in Unix milliseconds, or 0 if there is no horizon yet. The later one
-                 * wins.
-                 */
+                /** A full hour in Unix milliseconds, or 0 if there is no horizon yet. The later one wins. */
                 timeMs?: number;
 
                 /** At most 256, and one for each member. */
                 holds?: dnd.v1.HorizonHold.$Properties[];
 
-                /**
-                 * How often a horizon in the future has been withdrawn. The time of the higher
-                 * generation wins.
-                 */
+                /** How often a horizon in the future has been withdrawn. The time of the higher generation wins. */
                 generation?: number;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -1196,10 +1126,7 @@ export declare namespace dnd {
         interface IHorizonHold extends dnd.v1.HorizonHold.$Properties {
         }
 
-        /**
-         * Keeps the purge horizon from passing a member that was removed automatically, and may
-         * return.
-         */
+        /** Keeps the purge horizon from passing a member that was removed automatically, and may return. */
         class HorizonHold {
 
             /**
@@ -1217,15 +1144,10 @@ export declare namespace dnd {
             /** Its name, for messages. */
             name: string;
 
-            /**
-             * When it was removed, in Unix milliseconds. Of two holds of a member, the later one
-             * wins.
-             */
+            /** When it was removed, in Unix milliseconds. Of two holds of a member, the later one wins. */
             sinceMs: number;
 
-            /**
-             * Whether the hold has ended. Of two holds with the same time, the released one wins.
-             */
+            /** Whether the hold has ended. Of two holds with the same time, the released one wins. */
             isReleased: boolean;
         }
 
@@ -1240,16 +1162,10 @@ export declare namespace dnd {
                 /** Its name, for messages. */
                 name?: string;
 
-                /**
-                 * When it was removed, in Unix milliseconds. Of two holds of a member, the later
-                 * one wins.
-                 */
+                /** When it was removed, in Unix milliseconds. Of two holds of a member, the later one wins. */
                 sinceMs?: number;
 
-                /**
-                 * Whether the hold has ended. Of two holds with the same time, the released one
-                 * wins.
-                 */
+                /** Whether the hold has ended. Of two holds with the same time, the released one wins. */
                 isReleased?: boolean;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -1283,9 +1199,8 @@ export declare namespace dnd {
             memberId: string;
 
             /**
-             * Starts at 1 and increases with every change. The registration with the greater
-             * revision wins, or, if the revisions are equal, the one whose partition set is
-             * bytewise smaller.
+             * Starts at 1 and increases with every change. The registration with the greater revision wins,
+             * or, if the revisions are equal, the one whose partition set is bytewise smaller.
              */
             revision: number;
 
@@ -1302,9 +1217,8 @@ export declare namespace dnd {
                 memberId?: string;
 
                 /**
-                 * Starts at 1 and increases with every change. The registration with the greater
-                 * revision wins, or, if the revisions are equal, the one whose partition set is
-                 * bytewise smaller.
+                 * Starts at 1 and increases with every change. The registration with the greater revision wins,
+                 * or, if the revisions are equal, the one whose partition set is bytewise smaller.
                  */
                 revision?: number;
 
@@ -1419,29 +1333,22 @@ export declare namespace dnd {
             /** The entries that clients have written. */
             update: (dnd.v1.Update|null);
 
-            /**
-             * The digest of the sender's routing table. If the receiver's is the same, it need not
-             * forward.
-             */
+            /** The digest of the sender's routing table. If the receiver's is the same, it need not forward. */
             routingDigest: (number|null);
 
             /** See "Priorities" in SPEC.md. Default: `client`. */
             priority: (string|null);
 
-            /**
-             * The caller's ReplicaStatus.repaired_at. A tool, which has no store, leaves it out.
-             */
+            /** The caller's ReplicaStatus.repaired_at. A tool, which has no store, leaves it out. */
             repairedAt: (number|null);
 
             /**
-             * For each entry, a time in milliseconds since the Unix epoch, or 0 for none. The
-             * receiver refuses an entry if it has voted in its partition since that time.
+             * For each entry, a time in milliseconds since the Unix epoch, or 0 for none. The receiver refuses
+             * an entry if it has voted in its partition since that time.
              */
             deadlines: number[];
 
-            /**
-             * The positions, from 0, of the marked entries that replace their own unmarked copies.
-             */
+            /** The positions, from 0, of the marked entries that replace their own unmarked copies. */
             demotedEntries: number[];
         }
 
@@ -1453,31 +1360,22 @@ export declare namespace dnd {
                 /** The entries that clients have written. */
                 update?: (dnd.v1.Update.$Properties|null);
 
-                /**
-                 * The digest of the sender's routing table. If the receiver's is the same, it need
-                 * not forward.
-                 */
+                /** The digest of the sender's routing table. If the receiver's is the same, it need not forward. */
                 routingDigest?: (number|null);
 
                 /** See "Priorities" in SPEC.md. Default: `client`. */
                 priority?: (string|null);
 
-                /**
-                 * The caller's ReplicaStatus.repaired_at. A tool, which has no store, leaves it
-                 * out.
-                 */
+                /** The caller's ReplicaStatus.repaired_at. A tool, which has no store, leaves it out. */
                 repairedAt?: (number|null);
 
                 /**
-                 * For each entry, a time in milliseconds since the Unix epoch, or 0 for none. The
-                 * receiver refuses an entry if it has voted in its partition since that time.
+                 * For each entry, a time in milliseconds since the Unix epoch, or 0 for none. The receiver refuses
+                 * an entry if it has voted in its partition since that time.
                  */
                 deadlines?: number[];
 
-                /**
-                 * The positions, from 0, of the marked entries that replace their own unmarked
-                 * copies.
-                 */
+                /** The positions, from 0, of the marked entries that replace their own unmarked copies. */
                 demotedEntries?: number[];
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -1511,33 +1409,24 @@ export declare namespace dnd {
             status: (dnd.v1.ReplicaStatus|null);
 
             /**
-             * The partitions that the receiver is giving away. It has not stored the entries that
-             * belong to them, so the response does not acknowledge those entries.
+             * The partitions that the receiver is giving away. It has not stored the entries that belong to
+             * them, so the response does not acknowledge those entries.
              */
             drainingPartitions: number[];
 
-            /**
-             * The positions in the request, from 0, of the entries that the receiver's disk has
-             * refused.
-             */
+            /** The positions in the request, from 0, of the entries that the receiver's disk has refused. */
             refusedEntries: number[];
 
             /** The fraction of the time that the receiver gives to long work, from 0.1 to 1. */
             backgroundShare: number;
 
-            /**
-             * Those of `refused_entries` whose keys the receiver cannot read. The others found its
-             * disk full.
-             */
+            /** Those of `refused_entries` whose keys the receiver cannot read. The others found its disk full. */
             unreadableEntries: number[];
 
             /** The keys that are pending once the entries are stored. */
             pending: dnd.v1.KeyLock[];
 
-            /**
-             * The positions of the entries that the receiver has not stored because of their
-             * deadlines.
-             */
+            /** The positions of the entries that the receiver has not stored because of their deadlines. */
             lateEntries: number[];
 
             /** With `late_entries`: the receiver's time, in milliseconds since the Unix epoch. */
@@ -1553,38 +1442,27 @@ export declare namespace dnd {
                 status?: (dnd.v1.ReplicaStatus.$Properties|null);
 
                 /**
-                 * The partitions that the receiver is giving away. It has not stored the entries
-                 * that belong to them, so the response does not acknowledge those entries.
+                 * The partitions that the receiver is giving away. It has not stored the entries that belong to
+                 * them, so the response does not acknowledge those entries.
                  */
                 drainingPartitions?: number[];
 
-                /**
-                 * The positions in the request, from 0, of the entries that the receiver's disk has
-                 * refused.
-                 */
+                /** The positions in the request, from 0, of the entries that the receiver's disk has refused. */
                 refusedEntries?: number[];
 
                 /** The fraction of the time that the receiver gives to long work, from 0.1 to 1. */
                 backgroundShare?: number;
 
-                /**
-                 * Those of `refused_entries` whose keys the receiver cannot read. The others found
-                 * its disk full.
-                 */
+                /** Those of `refused_entries` whose keys the receiver cannot read. The others found its disk full. */
                 unreadableEntries?: number[];
 
                 /** The keys that are pending once the entries are stored. */
                 pending?: dnd.v1.KeyLock.$Properties[];
 
-                /**
-                 * The positions of the entries that the receiver has not stored because of their
-                 * deadlines.
-                 */
+                /** The positions of the entries that the receiver has not stored because of their deadlines. */
                 lateEntries?: number[];
 
-                /**
-                 * With `late_entries`: the receiver's time, in milliseconds since the Unix epoch.
-                 */
+                /** With `late_entries`: the receiver's time, in milliseconds since the Unix epoch. */
                 timeMs?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -1620,9 +1498,7 @@ export declare namespace dnd {
             /** See "Priorities" in SPEC.md. Default: `paced`. */
             priority: (string|null);
 
-            /**
-             * The caller's ReplicaStatus.repaired_at. A tool, which has no store, leaves it out.
-             */
+            /** The caller's ReplicaStatus.repaired_at. A tool, which has no store, leaves it out. */
             repairedAt: (number|null);
         }
 
@@ -1637,10 +1513,7 @@ export declare namespace dnd {
                 /** See "Priorities" in SPEC.md. Default: `paced`. */
                 priority?: (string|null);
 
-                /**
-                 * The caller's ReplicaStatus.repaired_at. A tool, which has no store, leaves it
-                 * out.
-                 */
+                /** The caller's ReplicaStatus.repaired_at. A tool, which has no store, leaves it out. */
                 repairedAt?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -1748,9 +1621,7 @@ export declare namespace dnd {
         interface IOfferResponse extends dnd.v1.OfferResponse.$Properties {
         }
 
-        /**
-         * The response of PeerService.Offer. An entry in neither list is claimed by another sender.
-         */
+        /** The response of PeerService.Offer. An entry in neither list is claimed by another sender. */
         class OfferResponse {
 
             /**
@@ -1762,10 +1633,7 @@ export declare namespace dnd {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /**
-             * The positions in `versions`, from 0, of which the receiver has that version or a
-             * later one.
-             */
+            /** The positions in `versions`, from 0, of which the receiver has that version or a later one. */
             stored: number[];
 
             /** The positions of the entries that the caller has now claimed, and should send. */
@@ -1780,15 +1648,10 @@ export declare namespace dnd {
             /** Properties of an OfferResponse. */
             interface $Properties {
 
-                /**
-                 * The positions in `versions`, from 0, of which the receiver has that version or a
-                 * later one.
-                 */
+                /** The positions in `versions`, from 0, of which the receiver has that version or a later one. */
                 stored?: number[];
 
-                /**
-                 * The positions of the entries that the caller has now claimed, and should send.
-                 */
+                /** The positions of the entries that the caller has now claimed, and should send. */
                 wanted?: number[];
 
                 /** The state of the receiver. */
@@ -1830,26 +1693,21 @@ export declare namespace dnd {
             /** Further keys, of which only the headers are wanted. */
             headerKeys: string[];
 
-            /**
-             * Lists the keys that cannot be read in `unreadable_keys`. Otherwise such a key fails
-             * the RPC.
-             */
+            /** Lists the keys that cannot be read in `unreadable_keys`. Otherwise such a key fails the RPC. */
             allowUnreadable: (boolean|null);
 
             /** See "Priorities" in SPEC.md. Default: `client`. */
             priority: (string|null);
 
             /**
-             * The partitions that have no in-sync replica, and whose survivors the caller is
-             * merging. Only for these does a damaged receiver return entries with a value from
-             * before the purge horizon.
+             * The partitions that have no in-sync replica, and whose survivors the caller is merging. Only for
+             * these does a damaged receiver return entries with a value from before the purge horizon.
              */
             salvagedPartitions: number[];
 
             /**
-             * Further keys, each with the version that the caller has, or an empty one. The
-             * response has the entry of such a key if its value is newer and small, and otherwise
-             * its header.
+             * Further keys, each with the version that the caller has, or an empty one. The response has the
+             * entry of such a key if its value is newer and small, and otherwise its header.
              */
             lookups: dnd.v1.KeyVersion[];
 
@@ -1862,9 +1720,7 @@ export declare namespace dnd {
             /** Properties of a ReadRequest. */
             interface $Properties {
 
-                /**
-                 * The keys to read. An empty list is a valid way to check that a node is reachable.
-                 */
+                /** The keys to read. An empty list is a valid way to check that a node is reachable. */
                 keys?: string[];
 
                 /** Unused. */
@@ -1873,32 +1729,25 @@ export declare namespace dnd {
                 /** Further keys, of which only the headers are wanted. */
                 headerKeys?: string[];
 
-                /**
-                 * Lists the keys that cannot be read in `unreadable_keys`. Otherwise such a key
-                 * fails the RPC.
-                 */
+                /** Lists the keys that cannot be read in `unreadable_keys`. Otherwise such a key fails the RPC. */
                 allowUnreadable?: (boolean|null);
 
                 /** See "Priorities" in SPEC.md. Default: `client`. */
                 priority?: (string|null);
 
                 /**
-                 * The partitions that have no in-sync replica, and whose survivors the caller is
-                 * merging. Only for these does a damaged receiver return entries with a value from
-                 * before the purge horizon.
+                 * The partitions that have no in-sync replica, and whose survivors the caller is merging. Only for
+                 * these does a damaged receiver return entries with a value from before the purge horizon.
                  */
                 salvagedPartitions?: number[];
 
                 /**
-                 * Further keys, each with the version that the caller has, or an empty one. The
-                 * response has the entry of such a key if its value is newer and small, and
-                 * otherwise its header.
+                 * Further keys, each with the version that the caller has, or an empty one. The response has the
+                 * entry of such a key if its value is newer and small, and otherwise its header.
                  */
                 lookups?: dnd.v1.KeyVersion.$Properties[];
 
-                /**
-                 * Answers `keys` with headers that include the content type, instead of entries.
-                 */
+                /** Answers `keys` with headers that include the content type, instead of entries. */
                 omitValues?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -1929,34 +1778,26 @@ export declare namespace dnd {
             $unknowns?: Uint8Array[];
 
             /**
-             * The entries that the receiver has, including tombstones. Every requested key is in at
-             * least one of this response's lists. If one is in none, the caller must treat the RPC
-             * as failed.
+             * The entries that the receiver has, including tombstones. Every requested key is in at least one
+             * of this response's lists. If one is in none, the caller must treat the RPC as failed.
              */
             entries: dnd.v1.Entry[];
 
             /** The keys that did not fit into this response. Request them again. */
             remainingKeys: string[];
 
-            /**
-             * The state of the receiver. A partition is included only if it was in sync for the
-             * whole read.
-             */
+            /** The state of the receiver. A partition is included only if it was in sync for the whole read. */
             status: (dnd.v1.ReplicaStatus|null);
 
-            /**
-             * The headers that the receiver has. Those of `header_keys` and `lookups` always fit.
-             */
+            /** The headers that the receiver has. Those of `header_keys` and `lookups` always fit. */
             headers: dnd.v1.EntryHeader[];
 
-            /**
-             * The keys that the receiver has failed to read, and may have. See `allow_unreadable`.
-             */
+            /** The keys that the receiver has failed to read, and may have. See `allow_unreadable`. */
             unreadableKeys: string[];
 
             /**
-             * The keys of which the receiver has no record that it may pass on. That proves a key
-             * absent only if its partition is in `status.in_sync_partitions`.
+             * The keys of which the receiver has no record that it may pass on. That proves a key absent only
+             * if its partition is in `status.in_sync_partitions`.
              */
             absentKeys: string[];
 
@@ -1970,36 +1811,26 @@ export declare namespace dnd {
             interface $Properties {
 
                 /**
-                 * The entries that the receiver has, including tombstones. Every requested key is
-                 * in at least one of this response's lists. If one is in none, the caller must
-                 * treat the RPC as failed.
+                 * The entries that the receiver has, including tombstones. Every requested key is in at least one
+                 * of this response's lists. If one is in none, the caller must treat the RPC as failed.
                  */
                 entries?: dnd.v1.Entry.$Properties[];
 
                 /** The keys that did not fit into this response. Request them again. */
                 remainingKeys?: string[];
 
-                /**
-                 * The state of the receiver. A partition is included only if it was in sync for the
-                 * whole read.
-                 */
+                /** The state of the receiver. A partition is included only if it was in sync for the whole read. */
                 status?: (dnd.v1.ReplicaStatus.$Properties|null);
 
-                /**
-                 * The headers that the receiver has. Those of `header_keys` and `lookups` always
-                 * fit.
-                 */
+                /** The headers that the receiver has. Those of `header_keys` and `lookups` always fit. */
                 headers?: dnd.v1.EntryHeader.$Properties[];
 
-                /**
-                 * The keys that the receiver has failed to read, and may have. See
-                 * `allow_unreadable`.
-                 */
+                /** The keys that the receiver has failed to read, and may have. See `allow_unreadable`. */
                 unreadableKeys?: string[];
 
                 /**
-                 * The keys of which the receiver has no record that it may pass on. That proves a
-                 * key absent only if its partition is in `status.in_sync_partitions`.
+                 * The keys of which the receiver has no record that it may pass on. That proves a key absent only
+                 * if its partition is in `status.in_sync_partitions`.
                  */
                 absentKeys?: string[];
 
@@ -2048,9 +1879,7 @@ export declare namespace dnd {
                 /** A bitmap of the wanted partitions. */
                 partitions?: Uint8Array;
 
-                /**
-                 * The `next_cursor` of the previous page, which may have come from another node.
-                 */
+                /** The `next_cursor` of the previous page, which may have come from another node. */
                 after?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -2080,10 +1909,7 @@ export declare namespace dnd {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /**
-             * The entries that have a value, in key order, with the internal keys last. A page may
-             * be empty.
-             */
+            /** The entries that have a value, in key order, with the internal keys last. A page may be empty. */
             entries: dnd.v1.Entry[];
 
             /** The last key that this page covers. Absent on the last page. */
@@ -2098,18 +1924,13 @@ export declare namespace dnd {
             /** Properties of a CopyResponse. */
             interface $Properties {
 
-                /**
-                 * The entries that have a value, in key order, with the internal keys last. A page
-                 * may be empty.
-                 */
+                /** The entries that have a value, in key order, with the internal keys last. A page may be empty. */
                 entries?: dnd.v1.Entry.$Properties[];
 
                 /** The last key that this page covers. Absent on the last page. */
                 nextCursor?: (string|null);
 
-                /**
-                 * The state of the receiver. The page covers only the partitions that are in sync.
-                 */
+                /** The state of the receiver. The page covers only the partitions that are in sync. */
                 status?: (dnd.v1.ReplicaStatus.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -2142,10 +1963,7 @@ export declare namespace dnd {
             /** The `next_cursor` of the previous page, which may have come from another node. */
             after: (string|null);
 
-            /**
-             * Leaves out the records that have a tombstone, and whose proposal is older than this
-             * time.
-             */
+            /** Leaves out the records that have a tombstone, and whose proposal is older than this time. */
             since: number;
         }
 
@@ -2154,15 +1972,10 @@ export declare namespace dnd {
             /** Properties of a ListRecordsRequest. */
             interface $Properties {
 
-                /**
-                 * The `next_cursor` of the previous page, which may have come from another node.
-                 */
+                /** The `next_cursor` of the previous page, which may have come from another node. */
                 after?: (string|null);
 
-                /**
-                 * Leaves out the records that have a tombstone, and whose proposal is older than
-                 * this time.
-                 */
+                /** Leaves out the records that have a tombstone, and whose proposal is older than this time. */
                 since?: number;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -2219,9 +2032,7 @@ export declare namespace dnd {
                 /** The receiver has had no lock after this time. 0 if it has never had one. */
                 locksUntil?: number;
 
-                /**
-                 * The state of the receiver. The page covers only the partitions that are in sync.
-                 */
+                /** The state of the receiver. The page covers only the partitions that are in sync. */
                 status?: (dnd.v1.ReplicaStatus.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -2251,9 +2062,7 @@ export declare namespace dnd {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /**
-             * A unique name, which the caller chooses. A repeated request gets the same snapshot.
-             */
+            /** A unique name, which the caller chooses. A repeated request gets the same snapshot. */
             id: string;
         }
 
@@ -2262,10 +2071,7 @@ export declare namespace dnd {
             /** Properties of an OpenSnapshotRequest. */
             interface $Properties {
 
-                /**
-                 * A unique name, which the caller chooses. A repeated request gets the same
-                 * snapshot.
-                 */
+                /** A unique name, which the caller chooses. A repeated request gets the same snapshot. */
                 id?: string;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -2298,9 +2104,7 @@ export declare namespace dnd {
             /** The total size of the files. */
             totalBytes: number;
 
-            /**
-             * The state of the receiver. The snapshot covers only the partitions that are in sync.
-             */
+            /** The state of the receiver. The snapshot covers only the partitions that are in sync. */
             status: (dnd.v1.ReplicaStatus|null);
         }
 
@@ -2312,10 +2116,7 @@ export declare namespace dnd {
                 /** The total size of the files. */
                 totalBytes?: number;
 
-                /**
-                 * The state of the receiver. The snapshot covers only the partitions that are in
-                 * sync.
-                 */
+                /** The state of the receiver. The snapshot covers only the partitions that are in sync. */
                 status?: (dnd.v1.ReplicaStatus.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -2348,10 +2149,7 @@ export declare namespace dnd {
             /** The id of an open snapshot. */
             id: string;
 
-            /**
-             * The number of the file, from 0. It must be that of the previous request, or the next
-             * one.
-             */
+            /** The number of the file, from 0. It must be that of the previous request, or the next one. */
             file: number;
 
             /** The position in the file. */
@@ -2369,10 +2167,7 @@ export declare namespace dnd {
                 /** The id of an open snapshot. */
                 id?: string;
 
-                /**
-                 * The number of the file, from 0. It must be that of the previous request, or the
-                 * next one.
-                 */
+                /** The number of the file, from 0. It must be that of the previous request, or the next one. */
                 file?: number;
 
                 /** The position in the file. */
@@ -2534,14 +2329,12 @@ export declare namespace dnd {
             /** Selects keys that start with this prefix. */
             prefix: string;
 
-            /**
-             * Selects keys that follow this one in the order of the list. Empty for the first page.
-             */
+            /** Selects keys that follow this one in the order of the list. Empty for the first page. */
             after: string;
 
             /**
-             * The maximum number of entries, at least 1. The receiver returns at most 1,000, and
-             * fewer if the values are large.
+             * The maximum number of entries, at least 1. The receiver returns at most 1,000, and fewer if the
+             * values are large.
              */
             limit: number;
 
@@ -2560,18 +2353,15 @@ export declare namespace dnd {
             /** See "Priorities" in SPEC.md. Default: `client`. */
             priority: (string|null);
 
-            /**
-             * The approximate size limit of the page. A single entry may exceed it. Default: 4 MiB.
-             */
+            /** The approximate size limit of the page. A single entry may exceed it. Default: 4 MiB. */
             maxBytes: (number|null);
 
             /** Lists the greatest key first. */
             reverse: (boolean|null);
 
             /**
-             * Keys that are equal up to and including the first delimiter after the prefix have a
-             * *common prefix*. The receiver may list only the first key of each, and without its
-             * value.
+             * Keys that are equal up to and including the first delimiter after the prefix have a *common
+             * prefix*. The receiver may list only the first key of each, and without its value.
              */
             delimiter: (string|null);
         }
@@ -2584,15 +2374,12 @@ export declare namespace dnd {
                 /** Selects keys that start with this prefix. */
                 prefix?: string;
 
-                /**
-                 * Selects keys that follow this one in the order of the list. Empty for the first
-                 * page.
-                 */
+                /** Selects keys that follow this one in the order of the list. Empty for the first page. */
                 after?: string;
 
                 /**
-                 * The maximum number of entries, at least 1. The receiver returns at most 1,000,
-                 * and fewer if the values are large.
+                 * The maximum number of entries, at least 1. The receiver returns at most 1,000, and fewer if the
+                 * values are large.
                  */
                 limit?: number;
 
@@ -2611,19 +2398,15 @@ export declare namespace dnd {
                 /** See "Priorities" in SPEC.md. Default: `client`. */
                 priority?: (string|null);
 
-                /**
-                 * The approximate size limit of the page. A single entry may exceed it. Default: 4
-                 * MiB.
-                 */
+                /** The approximate size limit of the page. A single entry may exceed it. Default: 4 MiB. */
                 maxBytes?: (number|null);
 
                 /** Lists the greatest key first. */
                 reverse?: (boolean|null);
 
                 /**
-                 * Keys that are equal up to and including the first delimiter after the prefix have
-                 * a *common prefix*. The receiver may list only the first key of each, and without
-                 * its value.
+                 * Keys that are equal up to and including the first delimiter after the prefix have a *common
+                 * prefix*. The receiver may list only the first key of each, and without its value.
                  */
                 delimiter?: (string|null);
 
@@ -2661,8 +2444,8 @@ export declare namespace dnd {
             nextCursor: (string|null);
 
             /**
-             * Here `in_sync_partitions` is the subset of the requested partitions that this page
-             * covers. The caller must ask other replicas for the rest.
+             * Here `in_sync_partitions` is the subset of the requested partitions that this page covers. The
+             * caller must ask other replicas for the rest.
              */
             status: (dnd.v1.ReplicaStatus|null);
         }
@@ -2679,8 +2462,8 @@ export declare namespace dnd {
                 nextCursor?: (string|null);
 
                 /**
-                 * Here `in_sync_partitions` is the subset of the requested partitions that this
-                 * page covers. The caller must ask other replicas for the rest.
+                 * Here `in_sync_partitions` is the subset of the requested partitions that this page covers. The
+                 * caller must ask other replicas for the rest.
                  */
                 status?: (dnd.v1.ReplicaStatus.$Properties|null);
 
@@ -2786,10 +2569,7 @@ export declare namespace dnd {
             /** Selects keys at this position or a greater one. It must be less than 2^48. */
             position: number;
 
-            /**
-             * The maximum number of keys, from 1 to 1,000. Only keys that share a position can
-             * exceed it.
-             */
+            /** The maximum number of keys, from 1 to 1,000. Only keys that share a position can exceed it. */
             count: number;
 
             /** Unused. */
@@ -2813,10 +2593,7 @@ export declare namespace dnd {
                 /** Selects keys at this position or a greater one. It must be less than 2^48. */
                 position?: number;
 
-                /**
-                 * The maximum number of keys, from 1 to 1,000. Only keys that share a position can
-                 * exceed it.
-                 */
+                /** The maximum number of keys, from 1 to 1,000. Only keys that share a position can exceed it. */
                 count?: number;
 
                 /** Unused. */
@@ -2861,10 +2638,7 @@ export declare namespace dnd {
             /** Greater than the requested position. It is 2^48 if no more keys follow. */
             end: number;
 
-            /**
-             * The page is complete only for `in_sync_partitions`, which were in sync for the whole
-             * scan.
-             */
+            /** The page is complete only for `in_sync_partitions`, which were in sync for the whole scan. */
             status: (dnd.v1.ReplicaStatus|null);
         }
 
@@ -2879,10 +2653,7 @@ export declare namespace dnd {
                 /** Greater than the requested position. It is 2^48 if no more keys follow. */
                 end?: number;
 
-                /**
-                 * The page is complete only for `in_sync_partitions`, which were in sync for the
-                 * whole scan.
-                 */
+                /** The page is complete only for `in_sync_partitions`, which were in sync for the whole scan. */
                 status?: (dnd.v1.ReplicaStatus.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -2982,15 +2753,12 @@ export declare namespace dnd {
             expiringCount: number;
 
             /**
-             * The last key that the receiver has examined, which may be in a bucket between the
-             * requested ones. Absent on the last page.
+             * The last key that the receiver has examined, which may be in a bucket between the requested
+             * ones. Absent on the last page.
              */
             nextCursor: (string|null);
 
-            /**
-             * The page is complete only for `in_sync_partitions`, which were in sync for the whole
-             * count.
-             */
+            /** The page is complete only for `in_sync_partitions`, which were in sync for the whole count. */
             status: (dnd.v1.ReplicaStatus|null);
 
             /** A partition set: the partitions for which the receiver is lagging. */
@@ -3009,15 +2777,12 @@ export declare namespace dnd {
                 expiringCount?: number;
 
                 /**
-                 * The last key that the receiver has examined, which may be in a bucket between the
-                 * requested ones. Absent on the last page.
+                 * The last key that the receiver has examined, which may be in a bucket between the requested
+                 * ones. Absent on the last page.
                  */
                 nextCursor?: (string|null);
 
-                /**
-                 * The page is complete only for `in_sync_partitions`, which were in sync for the
-                 * whole count.
-                 */
+                /** The page is complete only for `in_sync_partitions`, which were in sync for the whole count. */
                 status?: (dnd.v1.ReplicaStatus.$Properties|null);
 
                 /** A partition set: the partitions for which the receiver is lagging. */
@@ -3051,9 +2816,8 @@ export declare namespace dnd {
             $unknowns?: Uint8Array[];
 
             /**
-             * The `epoch` of the previous response. If it is absent or not the receiver's current
-             * epoch, the receiver ignores `after_sequence` and responds at once; see
-             * `subscribed_ms`.
+             * The `epoch` of the previous response. If it is absent or not the receiver's current epoch, the
+             * receiver ignores `after_sequence` and responds at once; see `subscribed_ms`.
              */
             epoch: (string|null);
 
@@ -3061,9 +2825,9 @@ export declare namespace dnd {
             afterSequence: number;
 
             /**
-             * How long the caller has been subscribed to the cluster's changes. When the epoch does
-             * not match, a receiver that started within this time responds from its first change,
-             * and any other receiver responds with only its current position.
+             * How long the caller has been subscribed to the cluster's changes. When the epoch does not
+             * match, a receiver that started within this time responds from its first change, and any other
+             * receiver responds with only its current position.
              */
             subscribedMs: number;
         }
@@ -3074,9 +2838,8 @@ export declare namespace dnd {
             interface $Properties {
 
                 /**
-                 * The `epoch` of the previous response. If it is absent or not the receiver's
-                 * current epoch, the receiver ignores `after_sequence` and responds at once; see
-                 * `subscribed_ms`.
+                 * The `epoch` of the previous response. If it is absent or not the receiver's current epoch, the
+                 * receiver ignores `after_sequence` and responds at once; see `subscribed_ms`.
                  */
                 epoch?: (string|null);
 
@@ -3084,9 +2847,9 @@ export declare namespace dnd {
                 afterSequence?: number;
 
                 /**
-                 * How long the caller has been subscribed to the cluster's changes. When the epoch
-                 * does not match, a receiver that started within this time responds from its first
-                 * change, and any other receiver responds with only its current position.
+                 * How long the caller has been subscribed to the cluster's changes. When the epoch does not
+                 * match, a receiver that started within this time responds from its first change, and any other
+                 * receiver responds with only its current position.
                  */
                 subscribedMs?: number;
 
@@ -3118,20 +2881,17 @@ export declare namespace dnd {
             $unknowns?: Uint8Array[];
 
             /**
-             * An opaque id that changes when the receiver restarts. Sequence numbers start at 1 in
-             * each epoch.
+             * An opaque id that changes when the receiver restarts. Sequence numbers start at 1 in each
+             * epoch.
              */
             epoch: string;
 
-            /**
-             * The position of the caller after this response: the sequence number of the last
-             * change.
-             */
+            /** The position of the caller after this response: the sequence number of the last change. */
             sequence: number;
 
             /**
-             * The changes, oldest first. Several replicas report the same change, so the caller
-             * deduplicates them by key, version and type.
+             * The changes, oldest first. Several replicas report the same change, so the caller deduplicates
+             * them by key, version and type.
              */
             changes: dnd.v1.Change[];
 
@@ -3151,31 +2911,24 @@ export declare namespace dnd {
             interface $Properties {
 
                 /**
-                 * An opaque id that changes when the receiver restarts. Sequence numbers start at 1
-                 * in each epoch.
+                 * An opaque id that changes when the receiver restarts. Sequence numbers start at 1 in each
+                 * epoch.
                  */
                 epoch?: string;
 
-                /**
-                 * The position of the caller after this response: the sequence number of the last
-                 * change.
-                 */
+                /** The position of the caller after this response: the sequence number of the last change. */
                 sequence?: number;
 
                 /**
-                 * The changes, oldest first. Several replicas report the same change, so the caller
-                 * deduplicates them by key, version and type.
+                 * The changes, oldest first. Several replicas report the same change, so the caller deduplicates
+                 * them by key, version and type.
                  */
                 changes?: dnd.v1.Change.$Properties[];
 
-                /**
-                 * The receiver has already discarded some of the changes that the caller asked for.
-                 */
+                /** The receiver has already discarded some of the changes that the caller asked for. */
                 hasGap?: boolean;
 
-                /**
-                 * The partitions for which the receiver also reports repairs, as in ReplicaStatus.
-                 */
+                /** The partitions for which the receiver also reports repairs, as in ReplicaStatus. */
                 inSyncPartitions?: Uint8Array;
 
                 /** The receiver's store was empty before the first of these changes. */
@@ -3201,9 +2954,7 @@ export declare namespace dnd {
             /** The key was deleted. */
             CHANGE_TYPE_DELETE = 2,
 
-            /**
-             * The value expired. The change has the same version as the PUT that wrote the value.
-             */
+            /** The value expired. The change has the same version as the PUT that wrote the value. */
             CHANGE_TYPE_EXPIRE = 3
         }
 
@@ -3244,9 +2995,7 @@ export declare namespace dnd {
             /** What happened to the key. */
             type: dnd.v1.ChangeType;
 
-            /**
-             * The value of a PUT, if it has at most 1,024 bytes. Fetch a larger value with Read.
-             */
+            /** The value of a PUT, if it has at most 1,024 bytes. Fetch a larger value with Read. */
             value: (Uint8Array|null);
         }
 
@@ -3273,10 +3022,7 @@ export declare namespace dnd {
                 /** What happened to the key. */
                 type?: dnd.v1.ChangeType;
 
-                /**
-                 * The value of a PUT, if it has at most 1,024 bytes. Fetch a larger value with
-                 * Read.
-                 */
+                /** The value of a PUT, if it has at most 1,024 bytes. Fetch a larger value with Read. */
                 value?: (Uint8Array|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -3309,9 +3055,7 @@ export declare namespace dnd {
             /** The messages, which are independent of each other. */
             messages: dnd.v1.PaxosMessage[];
 
-            /**
-             * The caller's ReplicaStatus.repaired_at. A tool, which has no store, leaves it out.
-             */
+            /** The caller's ReplicaStatus.repaired_at. A tool, which has no store, leaves it out. */
             repairedAt: (number|null);
         }
 
@@ -3323,10 +3067,7 @@ export declare namespace dnd {
                 /** The messages, which are independent of each other. */
                 messages?: dnd.v1.PaxosMessage.$Properties[];
 
-                /**
-                 * The caller's ReplicaStatus.repaired_at. A tool, which has no store, leaves it
-                 * out.
-                 */
+                /** The caller's ReplicaStatus.repaired_at. A tool, which has no store, leaves it out. */
                 repairedAt?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -3359,10 +3100,7 @@ export declare namespace dnd {
             /** One vote for each message, in the same order. */
             votes: dnd.v1.Vote[];
 
-            /**
-             * A vote counts only if the receiver was in sync for its partition both before and
-             * after it.
-             */
+            /** A vote counts only if the receiver was in sync for its partition both before and after it. */
             status: (dnd.v1.ReplicaStatus|null);
         }
 
@@ -3374,10 +3112,7 @@ export declare namespace dnd {
                 /** One vote for each message, in the same order. */
                 votes?: dnd.v1.Vote.$Properties[];
 
-                /**
-                 * A vote counts only if the receiver was in sync for its partition both before and
-                 * after it.
-                 */
+                /** A vote counts only if the receiver was in sync for its partition both before and after it. */
                 status?: (dnd.v1.ReplicaStatus.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -3410,18 +3145,13 @@ export declare namespace dnd {
             /** The key whose next state is being decided. */
             key: string;
 
-            /**
-             * A unique stamp: a version of 19 digits. An unlock has the ballot of its lock twice.
-             */
+            /** A unique stamp: a version of 19 digits. An unlock has the ballot of its lock twice. */
             ballot: string;
 
             /** Present in an Accept, and absent in a Prepare. */
             proposal: (dnd.v1.Proposal|null);
 
-            /**
-             * For a Prepare: a version whose value the proposer has, and which the vote may
-             * therefore omit.
-             */
+            /** For a Prepare: a version whose value the proposer has, and which the vote may therefore omit. */
             knownVersion: (string|null);
         }
 
@@ -3433,19 +3163,13 @@ export declare namespace dnd {
                 /** The key whose next state is being decided. */
                 key?: string;
 
-                /**
-                 * A unique stamp: a version of 19 digits. An unlock has the ballot of its lock
-                 * twice.
-                 */
+                /** A unique stamp: a version of 19 digits. An unlock has the ballot of its lock twice. */
                 ballot?: string;
 
                 /** Present in an Accept, and absent in a Prepare. */
                 proposal?: (dnd.v1.Proposal.$Properties|null);
 
-                /**
-                 * For a Prepare: a version whose value the proposer has, and which the vote may
-                 * therefore omit.
-                 */
+                /** For a Prepare: a version whose value the proposer has, and which the vote may therefore omit. */
                 knownVersion?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -3475,19 +3199,13 @@ export declare namespace dnd {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /**
-             * The entry or tombstone to commit. Its version contains the ballot. Absent in a lock
-             * or unlock.
-             */
+            /** The entry or tombstone to commit. Its version contains the ballot. Absent in a lock or unlock. */
             entry: (dnd.v1.Entry|null);
 
             /** For each member, its latest recent attempt whose operations this state includes. */
             attempts: dnd.v1.Attempt[];
 
-            /**
-             * Whether the state derives from an entry that a quorum has stored, and not from an
-             * absent key.
-             */
+            /** Whether the state derives from an entry that a quorum has stored, and not from an absent key. */
             hasStoredBase: (boolean|null);
 
             /** An encoded Receipts message, which only proposers need to decode. */
@@ -3499,10 +3217,7 @@ export declare namespace dnd {
             /** In an unlock: the version that a majority has of the key, if it has one. */
             unlockedVersion: (string|null);
 
-            /**
-             * On the record of a transaction: an encoded Decision. Absent if the transaction is
-             * aborted.
-             */
+            /** On the record of a transaction: an encoded Decision. Absent if the transaction is aborted. */
             decision: (Uint8Array|null);
         }
 
@@ -3511,21 +3226,13 @@ export declare namespace dnd {
             /** Properties of a Proposal. */
             interface $Properties {
 
-                /**
-                 * The entry or tombstone to commit. Its version contains the ballot. Absent in a
-                 * lock or unlock.
-                 */
+                /** The entry or tombstone to commit. Its version contains the ballot. Absent in a lock or unlock. */
                 entry?: (dnd.v1.Entry.$Properties|null);
 
-                /**
-                 * For each member, its latest recent attempt whose operations this state includes.
-                 */
+                /** For each member, its latest recent attempt whose operations this state includes. */
                 attempts?: dnd.v1.Attempt.$Properties[];
 
-                /**
-                 * Whether the state derives from an entry that a quorum has stored, and not from an
-                 * absent key.
-                 */
+                /** Whether the state derives from an entry that a quorum has stored, and not from an absent key. */
                 hasStoredBase?: (boolean|null);
 
                 /** An encoded Receipts message, which only proposers need to decode. */
@@ -3537,10 +3244,7 @@ export declare namespace dnd {
                 /** In an unlock: the version that a majority has of the key, if it has one. */
                 unlockedVersion?: (string|null);
 
-                /**
-                 * On the record of a transaction: an encoded Decision. Absent if the transaction is
-                 * aborted.
-                 */
+                /** On the record of a transaction: an encoded Decision. Absent if the transaction is aborted. */
                 decision?: (Uint8Array|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -3579,10 +3283,7 @@ export declare namespace dnd {
             /** For how long after the record's ballot others should let the coordinator go on. */
             patienceMs: number;
 
-            /**
-             * If set, that time applies only while this member confirms that it is running the
-             * transaction.
-             */
+            /** If set, that time applies only while this member confirms that it is running the transaction. */
             coordinatorId: (string|null);
 
             /** How long the coordinator may take for each confirmation. */
@@ -3600,15 +3301,10 @@ export declare namespace dnd {
                 /** The version that the key had before it was locked, or empty. */
                 base?: string;
 
-                /**
-                 * For how long after the record's ballot others should let the coordinator go on.
-                 */
+                /** For how long after the record's ballot others should let the coordinator go on. */
                 patienceMs?: number;
 
-                /**
-                 * If set, that time applies only while this member confirms that it is running the
-                 * transaction.
-                 */
+                /** If set, that time applies only while this member confirms that it is running the transaction. */
                 coordinatorId?: (string|null);
 
                 /** How long the coordinator may take for each confirmation. */
@@ -3707,10 +3403,7 @@ export declare namespace dnd {
         interface IKeyLock extends dnd.v1.KeyLock.$Properties {
         }
 
-        /**
-         * A key that is pending: the replica has a lock on it, and an entry that is newer than the
-         * base.
-         */
+        /** A key that is pending: the replica has a lock on it, and an entry that is newer than the base. */
         class KeyLock {
 
             /**
@@ -3770,10 +3463,7 @@ export declare namespace dnd {
             /** The keys that get an entry or a receipt, or that have been read. */
             keys: dnd.v1.KeyDecision[];
 
-            /**
-             * Present once the record has shrunk, and has only receipts: a time at which no pin
-             * applied.
-             */
+            /** Present once the record has shrunk, and has only receipts: a time at which no pin applied. */
             shrunkAt: (number|null);
         }
 
@@ -3785,10 +3475,7 @@ export declare namespace dnd {
                 /** The keys that get an entry or a receipt, or that have been read. */
                 keys?: dnd.v1.KeyDecision.$Properties[];
 
-                /**
-                 * Present once the record has shrunk, and has only receipts: a time at which no pin
-                 * applied.
-                 */
+                /** Present once the record has shrunk, and has only receipts: a time at which no pin applied. */
                 shrunkAt?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -3827,10 +3514,7 @@ export declare namespace dnd {
             /** The receipts to add to those of its lock. */
             receipts: dnd.v1.Receipt[];
 
-            /**
-             * Without an entry: the version that was read, if any. A restore keeps what has
-             * produced it.
-             */
+            /** Without an entry: the version that was read, if any. A restore keeps what has produced it. */
             readVersion: (string|null);
         }
 
@@ -3848,10 +3532,7 @@ export declare namespace dnd {
                 /** The receipts to add to those of its lock. */
                 receipts?: dnd.v1.Receipt.$Properties[];
 
-                /**
-                 * Without an entry: the version that was read, if any. A restore keeps what has
-                 * produced it.
-                 */
+                /** Without an entry: the version that was read, if any. A restore keeps what has produced it. */
                 readVersion?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -3869,10 +3550,7 @@ export declare namespace dnd {
         interface IJournalPage extends dnd.v1.JournalPage.$Properties {
         }
 
-        /**
-         * A part of the journal of a backup, which has the recent transactions of the whole
-         * cluster.
-         */
+        /** A part of the journal of a backup, which has the recent transactions of the whole cluster. */
         class JournalPage {
 
             /**
@@ -3944,22 +3622,13 @@ export declare namespace dnd {
             /** The same, among the receipts without `is_first`. */
             unmarkedWatermark: number;
 
-            /**
-             * The first six and the last four bytes of the idempotency key of each recently dropped
-             * receipt.
-             */
+            /** The first six and the last four bytes of the idempotency key of each recently dropped receipt. */
             traces: Uint8Array;
 
-            /**
-             * The latest time of any dropped receipt without a trace. Absent if `watermark` is that
-             * time.
-             */
+            /** The latest time of any dropped receipt without a trace. Absent if `watermark` is that time. */
             traceWatermark: (number|null);
 
-            /**
-             * Replaces a long `receipts`: a Receipts with only that field, compressed as in RFC
-             * 1951.
-             */
+            /** Replaces a long `receipts`: a Receipts with only that field, compressed as in RFC 1951. */
             compressedReceipts: (Uint8Array|null);
         }
 
@@ -3977,22 +3646,13 @@ export declare namespace dnd {
                 /** The same, among the receipts without `is_first`. */
                 unmarkedWatermark?: number;
 
-                /**
-                 * The first six and the last four bytes of the idempotency key of each recently
-                 * dropped receipt.
-                 */
+                /** The first six and the last four bytes of the idempotency key of each recently dropped receipt. */
                 traces?: Uint8Array;
 
-                /**
-                 * The latest time of any dropped receipt without a trace. Absent if `watermark` is
-                 * that time.
-                 */
+                /** The latest time of any dropped receipt without a trace. Absent if `watermark` is that time. */
                 traceWatermark?: (number|null);
 
-                /**
-                 * Replaces a long `receipts`: a Receipts with only that field, compressed as in RFC
-                 * 1951.
-                 */
+                /** Replaces a long `receipts`: a Receipts with only that field, compressed as in RFC 1951. */
                 compressedReceipts?: (Uint8Array|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -4094,10 +3754,7 @@ export declare namespace dnd {
             /** If the update has failed: the reason, for people. */
             errorReason: string;
 
-            /**
-             * The first 8 bytes of a SHA-256 of the operation. A repeat with another hash is
-             * refused.
-             */
+            /** The first 8 bytes of a SHA-256 of the operation. A repeat with another hash is refused. */
             operationHash: Uint8Array;
 
             /** For a transaction that has succeeded: the result of each operation. */
@@ -4115,14 +3772,10 @@ export declare namespace dnd {
             /** Properties of a RecordedResponse. */
             interface $Properties {
 
-                /**
-                 * Ignored. Receipts of protocol revision 3 have this instead of `operation_hash`.
-                 */
+                /** Ignored. Receipts of protocol revision 3 have this instead of `operation_hash`. */
                 fingerprint?: number;
 
-                /**
-                 * The version of the result, without its ballot. Empty if the update has failed.
-                 */
+                /** The version of the result, without its ballot. Empty if the update has failed. */
                 version?: string;
 
                 /** Whether the key had a value before. */
@@ -4134,18 +3787,13 @@ export declare namespace dnd {
                 /** See Entry.expires_at. */
                 expiresAt?: (number|null);
 
-                /**
-                 * If the update has failed: a code of the HTTP API, such as "precondition-failed".
-                 */
+                /** If the update has failed: a code of the HTTP API, such as "precondition-failed". */
                 errorCode?: string;
 
                 /** If the update has failed: the reason, for people. */
                 errorReason?: string;
 
-                /**
-                 * The first 8 bytes of a SHA-256 of the operation. A repeat with another hash is
-                 * refused.
-                 */
+                /** The first 8 bytes of a SHA-256 of the operation. A repeat with another hash is refused. */
                 operationHash?: Uint8Array;
 
                 /** For a transaction that has succeeded: the result of each operation. */
@@ -4230,8 +3878,8 @@ export declare namespace dnd {
             $unknowns?: Uint8Array[];
 
             /**
-             * The highest ballot that the acceptor has promised, or that of `accepted` or of the
-             * message if it is higher. The vote is in favour if this is the message's ballot.
+             * The highest ballot that the acceptor has promised, or that of `accepted` or of the message if it
+             * is higher. The vote is in favour if this is the message's ballot.
              */
             highestBallot: string;
 
@@ -4242,8 +3890,8 @@ export declare namespace dnd {
             accepted: (dnd.v1.Proposal|null);
 
             /**
-             * For a Prepare: the key's entry or tombstone, if there is one. For a lock: the same,
-             * if that is newer than the base.
+             * For a Prepare: the key's entry or tombstone, if there is one. For a lock: the same, if that is
+             * newer than the base.
              */
             entry: (dnd.v1.Entry|null);
 
@@ -4253,19 +3901,13 @@ export declare namespace dnd {
             /** Set instead of the other fields if the response is full. Send the message again. */
             isDeferred: boolean;
 
-            /**
-             * The acceptor has no space for values. For an Accept, this is set instead of the other
-             * fields.
-             */
+            /** The acceptor has no space for values. For an Accept, this is set instead of the other fields. */
             isDiskFull: (boolean|null);
 
             /** `entry` is no tombstone, but has the value of the Prepare's `known_version`. */
             omitsEntryValue: (boolean|null);
 
-            /**
-             * The entry of `accepted` is no tombstone, but has the version and the value of
-             * `entry`.
-             */
+            /** The entry of `accepted` is no tombstone, but has the version and the value of `entry`. */
             omitsAcceptedValue: (boolean|null);
         }
 
@@ -4275,9 +3917,8 @@ export declare namespace dnd {
             interface $Properties {
 
                 /**
-                 * The highest ballot that the acceptor has promised, or that of `accepted` or of
-                 * the message if it is higher. The vote is in favour if this is the message's
-                 * ballot.
+                 * The highest ballot that the acceptor has promised, or that of `accepted` or of the message if it
+                 * is higher. The vote is in favour if this is the message's ballot.
                  */
                 highestBallot?: string;
 
@@ -4288,34 +3929,24 @@ export declare namespace dnd {
                 accepted?: (dnd.v1.Proposal.$Properties|null);
 
                 /**
-                 * For a Prepare: the key's entry or tombstone, if there is one. For a lock: the
-                 * same, if that is newer than the base.
+                 * For a Prepare: the key's entry or tombstone, if there is one. For a lock: the same, if that is
+                 * newer than the base.
                  */
                 entry?: (dnd.v1.Entry.$Properties|null);
 
-                /**
-                 * Set instead of the other fields if the acceptor abstains: the reason, for people.
-                 */
+                /** Set instead of the other fields if the acceptor abstains: the reason, for people. */
                 abstention?: (string|null);
 
-                /**
-                 * Set instead of the other fields if the response is full. Send the message again.
-                 */
+                /** Set instead of the other fields if the response is full. Send the message again. */
                 isDeferred?: boolean;
 
-                /**
-                 * The acceptor has no space for values. For an Accept, this is set instead of the
-                 * other fields.
-                 */
+                /** The acceptor has no space for values. For an Accept, this is set instead of the other fields. */
                 isDiskFull?: (boolean|null);
 
                 /** `entry` is no tombstone, but has the value of the Prepare's `known_version`. */
                 omitsEntryValue?: (boolean|null);
 
-                /**
-                 * The entry of `accepted` is no tombstone, but has the version and the value of
-                 * `entry`.
-                 */
+                /** The entry of `accepted` is no tombstone, but has the version and the value of `entry`. */
                 omitsAcceptedValue?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -4346,8 +3977,8 @@ export declare namespace dnd {
             $unknowns?: Uint8Array[];
 
             /**
-             * If empty, requests the digests of all 1,024 partitions. Otherwise requests the
-             * digests of the 64 buckets of each of these partitions.
+             * If empty, requests the digests of all 1,024 partitions. Otherwise requests the digests of the
+             * 64 buckets of each of these partitions.
              */
             partitions: number[];
 
@@ -4355,8 +3986,8 @@ export declare namespace dnd {
             table: (dnd.v1.RoutingTable|null);
 
             /**
-             * Whether the digests of buckets leave out tombstones and internal keys. A receiver
-             * that ignores this only makes the caller compare more versions.
+             * Whether the digests of buckets leave out tombstones and internal keys. A receiver that ignores
+             * this only makes the caller compare more versions.
              */
             valuesOnly: (boolean|null);
         }
@@ -4367,8 +3998,8 @@ export declare namespace dnd {
             interface $Properties {
 
                 /**
-                 * If empty, requests the digests of all 1,024 partitions. Otherwise requests the
-                 * digests of the 64 buckets of each of these partitions.
+                 * If empty, requests the digests of all 1,024 partitions. Otherwise requests the digests of the
+                 * 64 buckets of each of these partitions.
                  */
                 partitions?: number[];
 
@@ -4376,8 +4007,8 @@ export declare namespace dnd {
                 table?: (dnd.v1.RoutingTable.$Properties|null);
 
                 /**
-                 * Whether the digests of buckets leave out tombstones and internal keys. A receiver
-                 * that ignores this only makes the caller compare more versions.
+                 * Whether the digests of buckets leave out tombstones and internal keys. A receiver that ignores
+                 * this only makes the caller compare more versions.
                  */
                 valuesOnly?: (boolean|null);
 
@@ -4414,34 +4045,22 @@ export declare namespace dnd {
             /** The state of the receiver. */
             status: (dnd.v1.ReplicaStatus|null);
 
-            /**
-             * The partitions that the receiver is about to release. The sender must not hand them
-             * off to it.
-             */
+            /** The partitions that the receiver is about to release. The sender must not hand them off to it. */
             drainingPartitions: number[];
 
-            /**
-             * The receiver's table after the merge, if the request had one. It replaces
-             * SyncRoutingTable.
-             */
+            /** The receiver's table after the merge, if the request had one. It replaces SyncRoutingTable. */
             table: (dnd.v1.RoutingTable|null);
 
             /** About how many values and registers the receiver's in-sync partitions have. */
             keyCount: number;
 
-            /**
-             * Whether the digests may differ only because the receiver is removing registers or
-             * tombstones.
-             */
+            /** Whether the digests may differ only because the receiver is removing registers or tombstones. */
             isSweeping: boolean;
 
             /** About how many tombstones the receiver's in-sync partitions have. */
             tombstoneCount: number;
 
-            /**
-             * About how large the result of OpenSnapshot would be. Absent if the receiver has no
-             * snapshots.
-             */
+            /** About how large the result of OpenSnapshot would be. Absent if the receiver has no snapshots. */
             snapshotBytes: (number|null);
         }
 
@@ -4450,42 +4069,28 @@ export declare namespace dnd {
             /** Properties of a GetDigestsResponse. */
             interface $Properties {
 
-                /**
-                 * Little-endian 64-bit digests, in the requested order; see "Digests" in SPEC.md.
-                 */
+                /** Little-endian 64-bit digests, in the requested order; see "Digests" in SPEC.md. */
                 digests?: Uint8Array;
 
                 /** The state of the receiver. */
                 status?: (dnd.v1.ReplicaStatus.$Properties|null);
 
-                /**
-                 * The partitions that the receiver is about to release. The sender must not hand
-                 * them off to it.
-                 */
+                /** The partitions that the receiver is about to release. The sender must not hand them off to it. */
                 drainingPartitions?: number[];
 
-                /**
-                 * The receiver's table after the merge, if the request had one. It replaces
-                 * SyncRoutingTable.
-                 */
+                /** The receiver's table after the merge, if the request had one. It replaces SyncRoutingTable. */
                 table?: (dnd.v1.RoutingTable.$Properties|null);
 
                 /** About how many values and registers the receiver's in-sync partitions have. */
                 keyCount?: number;
 
-                /**
-                 * Whether the digests may differ only because the receiver is removing registers or
-                 * tombstones.
-                 */
+                /** Whether the digests may differ only because the receiver is removing registers or tombstones. */
                 isSweeping?: boolean;
 
                 /** About how many tombstones the receiver's in-sync partitions have. */
                 tombstoneCount?: number;
 
-                /**
-                 * About how large the result of OpenSnapshot would be. Absent if the receiver has
-                 * no snapshots.
-                 */
+                /** About how large the result of OpenSnapshot would be. Absent if the receiver has no snapshots. */
                 snapshotBytes?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -4516,8 +4121,8 @@ export declare namespace dnd {
             $unknowns?: Uint8Array[];
 
             /**
-             * At most 1,024 buckets, in ascending order. Buckets are numbered from 0 to 65,535
-             * across all partitions.
+             * At most 1,024 buckets, in ascending order. Buckets are numbered from 0 to 65,535 across all
+             * partitions.
              */
             buckets: number[];
 
@@ -4534,8 +4139,8 @@ export declare namespace dnd {
             interface $Properties {
 
                 /**
-                 * At most 1,024 buckets, in ascending order. Buckets are numbered from 0 to 65,535
-                 * across all partitions.
+                 * At most 1,024 buckets, in ascending order. Buckets are numbered from 0 to 65,535 across all
+                 * partitions.
                  */
                 buckets?: number[];
 
@@ -4561,8 +4166,8 @@ export declare namespace dnd {
         }
 
         /**
-         * The response of PeerService.ListVersions. The caller fetches the values that are newer on
-         * the receiver with Read, and sends those that are older or missing there with Repair.
+         * The response of PeerService.ListVersions. The caller fetches the values that are newer on the
+         * receiver with Read, and sends those that are older or missing there with Repair.
          */
         class ListVersionsResponse {
 
@@ -4575,10 +4180,7 @@ export declare namespace dnd {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /**
-             * The versions of the entries with a value, ordered by bucket and then by the bytes of
-             * the key.
-             */
+            /** The versions of the entries with a value, ordered by bucket and then by the bytes of the key. */
             versions: dnd.v1.KeyVersion[];
 
             /** The last key of this page, if the buckets may contain more. */
@@ -4587,10 +4189,7 @@ export declare namespace dnd {
             /** The state of the receiver. */
             status: (dnd.v1.ReplicaStatus|null);
 
-            /**
-             * The tombstones of the same range, in the same order. They are complete, and need no
-             * Read.
-             */
+            /** The tombstones of the same range, in the same order. They are complete, and need no Read. */
             tombstones: dnd.v1.Entry[];
         }
 
@@ -4599,10 +4198,7 @@ export declare namespace dnd {
             /** Properties of a ListVersionsResponse. */
             interface $Properties {
 
-                /**
-                 * The versions of the entries with a value, ordered by bucket and then by the bytes
-                 * of the key.
-                 */
+                /** The versions of the entries with a value, ordered by bucket and then by the bytes of the key. */
                 versions?: dnd.v1.KeyVersion.$Properties[];
 
                 /** The last key of this page, if the buckets may contain more. */
@@ -4611,10 +4207,7 @@ export declare namespace dnd {
                 /** The state of the receiver. */
                 status?: (dnd.v1.ReplicaStatus.$Properties|null);
 
-                /**
-                 * The tombstones of the same range, in the same order. They are complete, and need
-                 * no Read.
-                 */
+                /** The tombstones of the same range, in the same order. They are complete, and need no Read. */
                 tombstones?: dnd.v1.Entry.$Properties[];
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -4734,10 +4327,7 @@ export declare namespace dnd {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /**
-             * Whether the receiver has more hints for these members, and expects to deliver them
-             * soon.
-             */
+            /** Whether the receiver has more hints for these members, and expects to deliver them soon. */
             isPending: boolean;
         }
 
@@ -4746,10 +4336,7 @@ export declare namespace dnd {
             /** Properties of an AwaitHintsResponse. */
             interface $Properties {
 
-                /**
-                 * Whether the receiver has more hints for these members, and expects to deliver
-                 * them soon.
-                 */
+                /** Whether the receiver has more hints for these members, and expects to deliver them soon. */
                 isPending?: boolean;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -4834,8 +4421,8 @@ export declare namespace dnd {
             diskUsedBytes: (number|null);
 
             /**
-             * The free disk space for new values, excluding the headroom for compactions. Absent if
-             * it could not be measured.
+             * The free disk space for new values, excluding the headroom for compactions. Absent if it could
+             * not be measured.
              */
             diskAvailableBytes: (number|null);
 
@@ -4848,25 +4435,16 @@ export declare namespace dnd {
             /** The number of tombstones in the receiver's store. */
             tombstoneCount: number;
 
-            /**
-             * The part of `disk_used_bytes` that is set aside for a full disk. Absent if it is
-             * unknown.
-             */
+            /** The part of `disk_used_bytes` that is set aside for a full disk. Absent if it is unknown. */
             diskReserveBytes: (number|null);
 
             /** The receiver's cache of records. */
             cache: (dnd.v1.CacheStatus|null);
 
-            /**
-             * The number of partitions that the receiver has given up, but whose keys it has yet to
-             * delete.
-             */
+            /** The number of partitions that the receiver has given up, but whose keys it has yet to delete. */
             purgingPartitions: number;
 
-            /**
-             * The client requests that the receiver has answered without a quorum. Absent if there
-             * are none.
-             */
+            /** The client requests that the receiver has answered without a quorum. Absent if there are none. */
             degraded: (dnd.v1.DegradedRequests|null);
         }
 
@@ -4897,8 +4475,8 @@ export declare namespace dnd {
                 diskUsedBytes?: (number|null);
 
                 /**
-                 * The free disk space for new values, excluding the headroom for compactions.
-                 * Absent if it could not be measured.
+                 * The free disk space for new values, excluding the headroom for compactions. Absent if it could
+                 * not be measured.
                  */
                 diskAvailableBytes?: (number|null);
 
@@ -4911,25 +4489,16 @@ export declare namespace dnd {
                 /** The number of tombstones in the receiver's store. */
                 tombstoneCount?: number;
 
-                /**
-                 * The part of `disk_used_bytes` that is set aside for a full disk. Absent if it is
-                 * unknown.
-                 */
+                /** The part of `disk_used_bytes` that is set aside for a full disk. Absent if it is unknown. */
                 diskReserveBytes?: (number|null);
 
                 /** The receiver's cache of records. */
                 cache?: (dnd.v1.CacheStatus.$Properties|null);
 
-                /**
-                 * The number of partitions that the receiver has given up, but whose keys it has
-                 * yet to delete.
-                 */
+                /** The number of partitions that the receiver has given up, but whose keys it has yet to delete. */
                 purgingPartitions?: number;
 
-                /**
-                 * The client requests that the receiver has answered without a quorum. Absent if
-                 * there are none.
-                 */
+                /** The client requests that the receiver has answered without a quorum. Absent if there are none. */
                 degraded?: (dnd.v1.DegradedRequests.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -4992,9 +4561,7 @@ export declare namespace dnd {
         interface ICacheStatus extends dnd.v1.CacheStatus.$Properties {
         }
 
-        /**
-         * A node's cache of records. Its ratios, from 0 to 1, are those of the last few seconds.
-         */
+        /** A node's cache of records. Its ratios, from 0 to 1, are those of the last few seconds. */
         class CacheStatus {
 
             /**
@@ -5018,10 +4585,7 @@ export declare namespace dnd {
             /** The share of the reads that did not need the disk. Absent without recent reads. */
             hitRatio: (number|null);
 
-            /**
-             * The share of the misses that were for values too large to cache. Absent without
-             * recent misses.
-             */
+            /** The share of the misses that were for values too large to cache. Absent without recent misses. */
             largeMissRatio: (number|null);
         }
 
@@ -5039,15 +4603,10 @@ export declare namespace dnd {
                 /** Whether more values would displace others. */
                 full?: boolean;
 
-                /**
-                 * The share of the reads that did not need the disk. Absent without recent reads.
-                 */
+                /** The share of the reads that did not need the disk. Absent without recent reads. */
                 hitRatio?: (number|null);
 
-                /**
-                 * The share of the misses that were for values too large to cache. Absent without
-                 * recent misses.
-                 */
+                /** The share of the misses that were for values too large to cache. Absent without recent misses. */
                 largeMissRatio?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -5302,9 +4861,7 @@ export declare namespace dnd {
             /** May be an estimate. It is at least `done`. */
             total: number;
 
-            /**
-             * The time that remains at the recent rate. Absent if unknown, or after a long wait.
-             */
+            /** The time that remains at the recent rate. Absent if unknown, or after a long wait. */
             etaMs: (number|null);
         }
 
@@ -5322,10 +4879,7 @@ export declare namespace dnd {
                 /** May be an estimate. It is at least `done`. */
                 total?: number;
 
-                /**
-                 * The time that remains at the recent rate. Absent if unknown, or after a long
-                 * wait.
-                 */
+                /** The time that remains at the recent rate. Absent if unknown, or after a long wait. */
                 etaMs?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -5355,16 +4909,10 @@ export declare namespace dnd {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /**
-             * The TLS PSK identity of each cluster key, the primary key first. Empty without
-             * encryption.
-             */
+            /** The TLS PSK identity of each cluster key, the primary key first. Empty without encryption. */
             keyFingerprints: string[];
 
-            /**
-             * When the certificate of the client ports expires, in Unix milliseconds. Absent
-             * without TLS.
-             */
+            /** When the certificate of the client ports expires, in Unix milliseconds. Absent without TLS. */
             certificateExpiresAtMs: (number|null);
 
             /** Whether the last reload left some file's previous contents in use. */
@@ -5376,16 +4924,10 @@ export declare namespace dnd {
             /** Properties of a CredentialStatus. */
             interface $Properties {
 
-                /**
-                 * The TLS PSK identity of each cluster key, the primary key first. Empty without
-                 * encryption.
-                 */
+                /** The TLS PSK identity of each cluster key, the primary key first. Empty without encryption. */
                 keyFingerprints?: string[];
 
-                /**
-                 * When the certificate of the client ports expires, in Unix milliseconds. Absent
-                 * without TLS.
-                 */
+                /** When the certificate of the client ports expires, in Unix milliseconds. Absent without TLS. */
                 certificateExpiresAtMs?: (number|null);
 
                 /** Whether the last reload left some file's previous contents in use. */
@@ -5626,15 +5168,12 @@ export declare namespace dnd {
             timeMs: number;
 
             /**
-             * The XOR of the digests of the requested partitions, as 8 bytes in little-endian
-             * order. Empty while the receiver is rebuilding its digests.
+             * The XOR of the digests of the requested partitions, as 8 bytes in little-endian order. Empty
+             * while the receiver is rebuilding its digests.
              */
             digest: Uint8Array;
 
-            /**
-             * All the receiver's reports if their digest differs from the caller's, and otherwise
-             * none.
-             */
+            /** All the receiver's reports if their digest differs from the caller's, and otherwise none. */
             reports: dnd.v1.MemberReport[];
 
             /** Whether the receiver places a pin before each backup; see "Backups" in SPEC.md. */
@@ -5653,20 +5192,15 @@ export declare namespace dnd {
                 timeMs?: number;
 
                 /**
-                 * The XOR of the digests of the requested partitions, as 8 bytes in little-endian
-                 * order. Empty while the receiver is rebuilding its digests.
+                 * The XOR of the digests of the requested partitions, as 8 bytes in little-endian order. Empty
+                 * while the receiver is rebuilding its digests.
                  */
                 digest?: Uint8Array;
 
-                /**
-                 * All the receiver's reports if their digest differs from the caller's, and
-                 * otherwise none.
-                 */
+                /** All the receiver's reports if their digest differs from the caller's, and otherwise none. */
                 reports?: dnd.v1.MemberReport.$Properties[];
 
-                /**
-                 * Whether the receiver places a pin before each backup; see "Backups" in SPEC.md.
-                 */
+                /** Whether the receiver places a pin before each backup; see "Backups" in SPEC.md. */
                 placesPins?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -5714,10 +5248,7 @@ export declare namespace dnd {
             /** The members for which it has hints, in ascending order. At most 32. */
             hintedIds: string[];
 
-            /**
-             * True if the member's commits take so long that it could not stand in for another
-             * member.
-             */
+            /** True if the member's commits take so long that it could not stand in for another member. */
             isDiskSlow: boolean;
         }
 
@@ -5729,9 +5260,7 @@ export declare namespace dnd {
                 /** The id of the member. */
                 memberId?: string;
 
-                /**
-                 * How long ago the member was in this state. Of two reports, the younger one wins.
-                 */
+                /** How long ago the member was in this state. Of two reports, the younger one wins. */
                 ageMs?: number;
 
                 /** A partition set: the partitions for which the member is in sync. */
@@ -5740,18 +5269,13 @@ export declare namespace dnd {
                 /** False if the member's disk is full or stalled. */
                 isWritable?: boolean;
 
-                /**
-                 * The members that it cannot reach or replicate to, in ascending order. At most 32.
-                 */
+                /** The members that it cannot reach or replicate to, in ascending order. At most 32. */
                 unreachableIds?: string[];
 
                 /** The members for which it has hints, in ascending order. At most 32. */
                 hintedIds?: string[];
 
-                /**
-                 * True if the member's commits take so long that it could not stand in for another
-                 * member.
-                 */
+                /** True if the member's commits take so long that it could not stand in for another member. */
                 isDiskSlow?: boolean;
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -5782,8 +5306,8 @@ export declare namespace dnd {
             $unknowns?: Uint8Array[];
 
             /**
-             * A stable identifier, such as "disk-full" or "peer-unreachable". The reference of the
-             * HTTP API lists the codes, and later releases may add more.
+             * A stable identifier, such as "disk-full" or "peer-unreachable". The reference of the HTTP API
+             * lists the codes, and later releases may add more.
              */
             code: string;
 
@@ -5800,8 +5324,8 @@ export declare namespace dnd {
             interface $Properties {
 
                 /**
-                 * A stable identifier, such as "disk-full" or "peer-unreachable". The reference of
-                 * the HTTP API lists the codes, and later releases may add more.
+                 * A stable identifier, such as "disk-full" or "peer-unreachable". The reference of the HTTP API
+                 * lists the codes, and later releases may add more.
                  */
                 code?: string;
 
@@ -5961,9 +5485,7 @@ export declare namespace dnd {
             /** The receiver has an init of its own under way, or is joining a cluster. */
             isBusy: boolean;
 
-            /**
-             * The host:port of each waiting node that has contacted the receiver in the last 10 s.
-             */
+            /** The host:port of each waiting node that has contacted the receiver in the last 10 s. */
             waitingAddresses: string[];
         }
 
@@ -5978,10 +5500,7 @@ export declare namespace dnd {
                 /** The receiver has an init of its own under way, or is joining a cluster. */
                 isBusy?: boolean;
 
-                /**
-                 * The host:port of each waiting node that has contacted the receiver in the last 10
-                 * s.
-                 */
+                /** The host:port of each waiting node that has contacted the receiver in the last 10 s. */
                 waitingAddresses?: string[];
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -6017,19 +5536,13 @@ export declare namespace dnd {
             /** A partition set: the partitions of which the node has a complete copy. */
             inSyncPartitions: Uint8Array;
 
-            /**
-             * A partition set: the partitions in which the node has lost data that it has not
-             * restored yet.
-             */
+            /** A partition set: the partitions in which the node has lost data that it has not restored yet. */
             damagedPartitions: Uint8Array;
 
             /** How far the bulk copy of the bootstrapping partitions has come. */
             copyCursors: dnd.v1.CopyCursor[];
 
-            /**
-             * The node has had no lock of a transaction after this time. Absent if it has never had
-             * one.
-             */
+            /** The node has had no lock of a transaction after this time. Absent if it has never had one. */
             locksUntil: (number|null);
         }
 
@@ -6044,19 +5557,13 @@ export declare namespace dnd {
                 /** A partition set: the partitions of which the node has a complete copy. */
                 inSyncPartitions?: Uint8Array;
 
-                /**
-                 * A partition set: the partitions in which the node has lost data that it has not
-                 * restored yet.
-                 */
+                /** A partition set: the partitions in which the node has lost data that it has not restored yet. */
                 damagedPartitions?: Uint8Array;
 
                 /** How far the bulk copy of the bootstrapping partitions has come. */
                 copyCursors?: dnd.v1.CopyCursor.$Properties[];
 
-                /**
-                 * The node has had no lock of a transaction after this time. Absent if it has never
-                 * had one.
-                 */
+                /** The node has had no lock of a transaction after this time. Absent if it has never had one. */
                 locksUntil?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -6074,10 +5581,7 @@ export declare namespace dnd {
         interface ICopyCursor extends dnd.v1.CopyCursor.$Properties {
         }
 
-        /**
-         * Where a bulk copy continues. It only saves work: anti-entropy finds whatever a copy has
-         * skipped.
-         */
+        /** Where a bulk copy continues. It only saves work: anti-entropy finds whatever a copy has skipped. */
         class CopyCursor {
 
             /**
@@ -6092,10 +5596,7 @@ export declare namespace dnd {
             /** A partition set. */
             partitions: Uint8Array;
 
-            /**
-             * The last key that has been stored. Absent if the copy of these partitions is
-             * complete.
-             */
+            /** The last key that has been stored. Absent if the copy of these partitions is complete. */
             after: (string|null);
         }
 
@@ -6107,10 +5608,7 @@ export declare namespace dnd {
                 /** A partition set. */
                 partitions?: Uint8Array;
 
-                /**
-                 * The last key that has been stored. Absent if the copy of these partitions is
-                 * complete.
-                 */
+                /** The last key that has been stored. Absent if the copy of these partitions is complete. */
                 after?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -6155,9 +5653,7 @@ export declare namespace dnd {
             /** The number of that store's last commit. */
             storeCommit: number;
 
-            /**
-             * Whether the node has discarded a routing table with peers, and has not met any since.
-             */
+            /** Whether the node has discarded a routing table with peers, and has not met any since. */
             expectsPeers: boolean;
         }
 
@@ -6181,10 +5677,7 @@ export declare namespace dnd {
                 /** The number of that store's last commit. */
                 storeCommit?: number;
 
-                /**
-                 * Whether the node has discarded a routing table with peers, and has not met any
-                 * since.
-                 */
+                /** Whether the node has discarded a routing table with peers, and has not met any since. */
                 expectsPeers?: boolean;
 
                 /** Unknown fields preserved while decoding when enabled */
