@@ -204,7 +204,23 @@ export class Clock extends IsolatingEmitter<ClockEvents> {
 
   /** A time that is known to have passed, up to which data may be discarded. 0 if there is none. */
   confirmed(): number {
-    const earliest = this.earliest();
+    return this.#confirmedBy(this.earliest());
+  }
+
+  /** Returns all times from one look at the local clock. */
+  read(): ClockReading {
+    const local = this.#read();
+    const { earliestCorrectionMs, latestCorrectionMs, isConfirmed } = this.#verdict;
+    const earliest = local + earliestCorrectionMs;
+    return {
+      earliest,
+      latest: local + latestCorrectionMs,
+      confirmed: this.#confirmedBy(earliest),
+      lastConfirmedAt: isConfirmed ? earliest : this.#lastConfirmedAt,
+    };
+  }
+
+  #confirmedBy(earliest: number): number {
     if (this.#verdict.isConfirmed) {
       return earliest;
     }
@@ -214,12 +230,6 @@ export class Clock extends IsolatingEmitter<ClockEvents> {
     return offsetMs === undefined
       ? 0
       : Math.min(earliest, Math.floor(performance.now() + offsetMs));
-  }
-
-  read(): ClockReading {
-    const { lastConfirmedAt } = this;
-    const confirmed = this.confirmed();
-    return { lastConfirmedAt, confirmed, earliest: this.earliest(), latest: this.latest() };
   }
 
   /**
