@@ -44,11 +44,11 @@ export async function voteOnAll(
 
   const admitted: PaxosMessage[] = [];
   for (const message of messages) {
-    const { key, proposal } = message;
-    if (proposal?.decision !== undefined && isTooOld(message.ballot, clock.earliest())) {
-      // Do not even store it. The tombstone of the abort that has overruled it may have been
-      // purged.
-      votes.set(message, accept(message.ballot, undefined, clock.earliest()));
+    const { key, ballot } = message;
+    if (isTooOld(ballot, clock.earliest())) {
+      // Do not even store it. Its register would outlive the sweep that has passed it, and if it is
+      // a decision, the tombstone of the abort that has overruled it may have been purged.
+      votes.set(message, accept(ballot, undefined, clock.earliest()));
     } else if (isDiskFull && needsSpace(message)) {
       votes.set(message, { ...EMPTY_VOTE, isDiskFull });
     } else if (!isWritable(placement, key)) {

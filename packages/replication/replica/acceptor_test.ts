@@ -42,6 +42,19 @@ describe("The local acceptor", () => {
     expect(responses.map(({ vote }) => vote.entry?.key)).to.deep.equal(keys);
   });
 
+  it("leaves no register for a message that arrives after its ballot has expired", async () => {
+    await using cluster = await StaticCluster.create(1);
+    const { localReplica, map } = cluster.node(0);
+
+    const { vote } = await localReplica.vote({
+      key: "a",
+      ballot: nextVersion(Date.now() - 3_600_000),
+    });
+
+    expect(vote.abstention).to.be.a("string");
+    expect(map.recordCount).to.equal(0);
+  });
+
   it("fails only the message that is at fault", async () => {
     await using cluster = await StaticCluster.create(1);
     const keys = ["", ...(await fill(cluster.node(0).map, 1))];

@@ -48,10 +48,10 @@ export const PROTOCOL_MUTANTS: Readonly<Record<string, Mutant>> = {
   "transactions: a local write looks for an intent before it stores the entry": {
     file: "replication/replica/local_replica.ts",
     original:
-      'await mergeReplicated(this.#context, [entry], "write"); const { key } = entry; const pending = intents.mayHave(key)',
+      'await mergeReplicated(this.#context, [entry], "write", isDemoted ? () => true : undefined); const { key } = entry; const pending = intents.mayHave(key)',
     replacement: `const { key } = entry;
       const hasIntent = intents.mayHave(key);
-      await mergeReplicated(this.#context, [entry], "write");
+      await mergeReplicated(this.#context, [entry], "write", isDemoted ? () => true : undefined);
       const pending = hasIntent`,
     caughtBy: "transaction-intent-during-local-write",
   },

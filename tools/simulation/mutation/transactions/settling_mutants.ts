@@ -46,8 +46,8 @@ export const SETTLING_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "transactions: an expired decision is stored": {
     file: "replication/replica/acceptor.ts",
-    original: "proposal?.decision !== undefined &&",
-    replacement: "false &&",
+    original: "isTooOld(ballot, clock.earliest())",
+    replacement: "false",
     caughtBy: "transaction-decision-after-purge",
   },
   "transactions: an old intent is swept": {
