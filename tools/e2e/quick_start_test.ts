@@ -26,6 +26,6 @@ describe("A cluster of three processes", function () {
     await waitUntilSettled([a, b, c]);
     await Promise.all([a.kill(), b.kill()]);
 
-    expect(await c.client.get("cart/7")).to.deep.equal(["tea"]);
+    expect(await c.client.entry("cart/7")).to.deep.include({ value: ["tea"], degraded: true });
   });
 });

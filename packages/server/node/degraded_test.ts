@@ -273,7 +273,7 @@ describe("A node without a majority", function () {
 
 describe("A node without a majority, whose default level is quorum", function () {
   this.timeout(TEST_TIMEOUT_MS);
-  const fixture = useSurvivor({ consistency: "quorum" });
+  const fixture = useSurvivor({ consistency: "quorum", onDegraded: () => {} });
 
   it("degrades only the requests that ask for prefer-quorum", async () => {
     const { node } = fixture;

@@ -87,7 +87,14 @@ describe("lists and prefix deletes without a quorum", function () {
 
   before(async () => {
     const start = (name: string, seeds: string[]) =>
-      createNode({ profile: "local", port: 0, http: {}, dataDir: join(directory(), name), seeds });
+      createNode({
+        profile: "local",
+        port: 0,
+        http: {},
+        dataDir: join(directory(), name),
+        seeds,
+        onDegraded() {},
+      });
     node = await start("node", []);
     url = `http://${node.httpAddress}`;
     await using peer = await start("peer", [node.gossipAddress]);
@@ -100,7 +107,7 @@ describe("lists and prefix deletes without a quorum", function () {
 
   const apis: Record<string, () => KeyValue> = {
     embedded: () => node,
-    client: () => createClient({ urls: [url] }),
+    client: () => createClient({ urls: [url], onDegraded() {} }),
   };
   for (const [name, api] of Object.entries(apis)) {
     for (const level of ["quorum", "all", 2] as const) {

@@ -40,7 +40,7 @@ describe("A write over fetch", () => {
   beforeEach(async () => {
     cluster = new FakeCluster();
     const urls = ["http://a", "http://b", "http://c"];
-    client = createClient({ urls, fetch: cluster.fetch, inOrder: true });
+    client = createClient({ urls, fetch: cluster.fetch, inOrder: true, onDegraded() {} });
     await run(client.get("warm-up"));
     cluster.requests = [];
   });

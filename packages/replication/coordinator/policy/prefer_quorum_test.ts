@@ -39,6 +39,7 @@ describe("The level prefer-quorum", () => {
   let cluster: StaticCluster;
   let first: TestNode, second: TestNode, third: TestNode, outsider: TestNode;
   let gates: StartupBarrier[];
+  const coordinators = new WeakMap<TestNode, RequestCoordinator>();
 
   function coordinatorOn(node: TestNode, consistency?: ConsistencyLevel): RequestCoordinator {
     const gate = gateOf(node, consistency);
@@ -47,7 +48,8 @@ describe("The level prefer-quorum", () => {
   }
 
   function send<T extends Operation>(node: TestNode, operation: T, level?: ConsistencyLevel) {
-    return answerOf(coordinatorOn(node), operation, level);
+    const coordinator = coordinators.getOrInsertComputed(node, () => coordinatorOn(node));
+    return answerOf(coordinator, operation, level);
   }
 
   function silence(...nodes: TestNode[]): void {

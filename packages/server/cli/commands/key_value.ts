@@ -304,7 +304,8 @@ async function list(prefix: string | undefined, flags: ListFlags): Promise<void>
   while (remaining > 0) {
     const size = Math.min(remaining, PAGE_SIZE);
     const page: Page<Uint8Array> = await client.list({ ...options, limit: size, cursor });
-    for (const item of page.items) {
+    for (const listed of page.items) {
+      const item = page.degraded === true ? { ...listed, degraded: page.degraded } : listed;
       await print(isTable ? formatTableItem(item) : `${formatItem(item, flags)}\n`);
     }
     cursor = page.cursor;
