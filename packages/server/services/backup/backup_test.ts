@@ -91,7 +91,7 @@ describe("backup and restore without a quorum", function () {
     it(`imports only with w=one (${name})`, async () => {
       const { failed } = await api().import([lineFor(name)]);
       expect(failed[0]).to.include({ code: "quorum-unavailable", outcome: "not-applied" });
-      expect(await node.get(name)).to.equal(undefined);
+      expect(await node.get(name, { r: "one" })).to.equal(undefined);
 
       expect(await api().import([lineFor(name)], { w: "one" })).to.include({ imported: 1 });
     });
