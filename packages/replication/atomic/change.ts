@@ -45,6 +45,8 @@ interface ChangeEffect {
   outcome: ChangeOutcome;
   /** The valid new state, with `null` for a delete. Absent if the key stays as it is. */
   next?: StoredValue | null | undefined;
+  /** Whether a delete only makes the expiry of a value final, which is no change for clients. */
+  confirmsExpiry?: boolean;
 }
 
 /**
@@ -81,12 +83,15 @@ export function runChange(
       }
     }
 
+    if (leavesTombstone || current !== undefined) {
+      return { outcome, next: null };
+    }
+
     // Write a tombstone even if the value has already expired. A failed proposer may have left a
     // proposal that renews its TTL on a minority of the replicas, and a later round would otherwise
     // commit that proposal and bring the value back.
-    const needsTombstone =
-      leavesTombstone || current !== undefined || state?.expiresAt !== undefined;
-    return needsTombstone ? { outcome, next: null } : { outcome };
+    const hasExpired = state?.expiresAt !== undefined;
+    return hasExpired ? { outcome, next: null, confirmsExpiry: true } : { outcome };
   } catch (cause) {
     // A change function that throws has no effect. Report `not-applied` even if its error states
     // another outcome, or the client would assume that the key may have changed.

@@ -105,6 +105,21 @@ for (const w of [undefined, "one", "quorum"] as const) {
       expect(await modify(third, increment)).to.equal(1);
     });
 
+    it("keeps the version of an expired value that it deletes, unless it stands for a write", async () => {
+      const versionOfKey = async () =>
+        (await preferred.replicator.coordinator.readKeys([KEY]))[0]?.version;
+
+      for (const leavesTombstone of [false, true]) {
+        await modify(second, store({ value, expiresAt: Date.now() + 100 }));
+        await sleep(100);
+        const expired = await versionOfKey();
+
+        await modify(third, () => ({ next: null, leavesTombstone, result: undefined }));
+
+        expect((await versionOfKey()) !== expired).to.equal(leavesTombstone);
+      }
+    });
+
     it("writes nothing if the change does not, or deletes an absent key", async () => {
       await Promise.all([modify(second, inspect), modify(second, store(null))]);
       expect(await preferred.map.reader.read(KEY, "header")).to.equal(undefined);

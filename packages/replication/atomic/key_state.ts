@@ -1,5 +1,5 @@
 // The state of one key while a round evaluates its commands (evaluate.ts).
-import type { FoundKey } from "@dnd/api";
+import type { FoundKey, StoredValue } from "@dnd/api";
 import type { Entry, Messages } from "@dnd/protocol";
 import {
   allowsShortTombstone,
@@ -131,7 +131,7 @@ export class KeyState {
     states.forEach((state) => (state.#now = now));
   }
 
-  /** Applies a change. If that writes, the result gets a version of its own. */
+  /** Applies a change. If clients can see that, the result gets a version of its own. */
   apply(request: UpdateRequest): CommandResult {
     const state = this.#visible;
     // An overdue update is harmless if it changes nothing. A patch cannot be tried to find that
@@ -141,7 +141,7 @@ export class KeyState {
       return this.refuse(refusal);
     }
 
-    const { outcome, next } = runChange(request, state, this.#now, this.#draft);
+    const { outcome, next, confirmsExpiry } = runChange(request, state, this.#now, this.#draft);
     this.#processedBytes += next?.value === state?.value ? 0 : (next?.value.length ?? 0);
     if (next === undefined) {
       return { status: "unchanged", outcome, entry: this.#entry };
@@ -150,14 +150,28 @@ export class KeyState {
       return this.refuse(refusal);
     }
 
+    const entry = confirmsExpiry ? this.#finalTombstone() : this.#successor(request, next);
+    this.#entry = this.#replaced = this.#visible = entry;
+    return { status: "applied", outcome, entry };
+  }
+
+  #successor(request: UpdateRequest, next: StoredValue | null): Entry {
     const version = derivedVersion(this.clock.earliest(), this.#entry.version);
     request.guard?.recordVersion(version);
     const shortTombstone =
       request.mayLeaveShortTombstone === true &&
       allowsShortTombstone(next?.expiresAt, this.#replaced);
-    const entry = { key: request.key, version, ...next, shortTombstone };
-    this.#entry = this.#replaced = this.#visible = entry;
-    return { status: "applied", outcome, entry };
+    return { key: request.key, version, ...next, shortTombstone };
+  }
+
+  /**
+   * Returns the tombstone that replaces an expired value. Like the expiry, it keeps the version
+   * that clients see, or Redis's WATCH would take it for a change. The ballot alone makes it
+   * supersede earlier proposals. Its grace period begins now, because that version may be old.
+   */
+  #finalTombstone(): Entry {
+    const { key, version } = this.#entry;
+    return { key, version, receivedAt: this.#now };
   }
 
   refuse(reason: Error): CommandResult {

@@ -430,8 +430,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "update: a delete skips an expired value": {
     file: "replication/atomic/change.ts",
-    original: " || state?.expiresAt !== undefined",
-    replacement: "",
+    original: "state?.expiresAt !== undefined",
+    replacement: "false",
     caughtBy: "delete-after-expiry",
   },
   "update: any update deletes an expired value": {
