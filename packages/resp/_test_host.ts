@@ -134,8 +134,11 @@ export class MemoryKeyspace implements Keyspace {
   #apply(key: string, { next, leavesTombstone }: Omit<Changed<unknown>, "result">): void {
     if (next) {
       this.#store(key, next);
-    } else if (next === null && (this.values.delete(key) || leavesTombstone === true)) {
-      this.#versions.set(key, (this.#versions.get(key) ?? 0) + 1);
+    } else if (next === null) {
+      if (this.#live(key) !== undefined || leavesTombstone === true) {
+        this.#versions.set(key, (this.#versions.get(key) ?? 0) + 1);
+      }
+      this.values.delete(key);
     }
   }
 

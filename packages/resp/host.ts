@@ -152,7 +152,10 @@ export interface Keyspace {
   delete(key: string, requester?: Requester): Promise<boolean>;
   /** Applies a change atomically and at most once, and resolves to its result. */
   modify<T>(key: string, change: ChangeFunction<T>, hints?: ChangeHints): Promise<T>;
-  /** Reads distinct keys as of one moment. Each write and delete gives a key a new version. */
+  /**
+   * Reads distinct keys as of one moment. Each write gives a key a new version, and so does a
+   * delete, unless the key was absent or had expired. WATCH compares these versions.
+   */
   getAll(
     keys: readonly string[],
     options: ReadOptions,

@@ -275,7 +275,11 @@ export const STRING_COMMANDS: Command[] = [
         // parsed only here.
         const content = stringOf(current);
         const expiresAt = expiryOf(options, "getex", now)?.(now);
-        if (expiresAt !== undefined && isWithinSlack(current, { expiresAt, now, slackMs })) {
+        const isUnchanged =
+          expiresAt === undefined
+            ? current.expiresAt === undefined
+            : isWithinSlack(current, { expiresAt, now, slackMs });
+        if (isUnchanged) {
           return { result: content.subarray() };
         }
         return { next: withExpiry(current, expiresAt, now), result: content.subarray() };

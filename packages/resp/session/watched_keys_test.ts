@@ -12,9 +12,9 @@ describe("WATCH", () => {
   beforeEach(async () => {
     host = new MemoryHost();
     send = connect(host);
-    await send("set live 1 px 100", "set expired 1 px 1");
+    await send("set live 1 px 100", "set expired 1 px 1", "set lasting 1");
     host.keyspace.time += 1;
-    await send("watch live expired absent");
+    await send("watch live expired absent lasting");
   });
 
   for (const [commands, expected] of [
@@ -25,6 +25,8 @@ describe("WATCH", () => {
     [["multi", "incr absent", "rename absent other", "exec"], ABORTED],
     [["get live", "set live 2 nx", "del absent", "set other 1"], APPLIED],
     [["select 1", "set live 2"], APPLIED],
+    [["getex live persist"], ABORTED],
+    [["getex lasting persist", "persist lasting"], APPLIED],
   ] as const) {
     it(`makes EXEC reply ${expected} after ${commands.join(", ")}`, async () => {
       await connect(host)(...commands);

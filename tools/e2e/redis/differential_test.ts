@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { rm } from "node:fs/promises";
 import process from "node:process";
+import { setTimeout } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { eventually, startCluster, TEST_TIMEOUT_MS } from "@dnd/harness";
 import { expect } from "chai";
@@ -30,6 +31,14 @@ import {
 } from "./_test_connection.ts";
 import { severalKeys, type Turn, watchSequences } from "./_test_transactions.ts";
 import { SCRIPT_COMMANDS } from "./_test_scripts.ts";
+import {
+  CARRIERS,
+  KEY_STATES,
+  type KeyState,
+  SHORT_TTL_MS,
+  WATCHED_WRITES,
+  withFreshKeys,
+} from "./_test_watched_writes.ts";
 
 const PROPERTY_RUNS = Number(process.env["PROPERTY_RUNS"] ?? 24);
 
@@ -187,6 +196,69 @@ describe("The Redis port of a node, compared with redis-server", function () {
       await expectSameReplies([[["HELLO", version]], SCRIPT_COMMANDS]);
     });
   }
+
+  describe("after WATCH", () => {
+    let caseCount = 0;
+
+    /** Returns the writes that abort the EXEC of a client that watches a key in this state. */
+    async function abortingWrites(
+      [watcher, writer]: [RawConnection, RawConnection],
+      state: KeyState,
+      carry: (write: Command) => Command[],
+    ): Promise<string[]> {
+      const aborting: string[] = [];
+      for (const write of WATCHED_WRITES) {
+        const caseNumber = caseCount++;
+        const fresh = (command: Command) => withFreshKeys(command, caseNumber);
+        await writer.pipeline(state.commands.map(fresh));
+        if (!state.exists) {
+          await setTimeout(2 * SHORT_TTL_MS);
+        }
+        await eventually(async () => {
+          const count = await writer.send(...fresh(["EXISTS", "a"]));
+          expect(textOf(count)).to.equal(state.exists ? "1" : "0");
+        });
+
+        await watcher.send(...fresh(["WATCH", "a"]));
+        await writer.pipeline(carry(write).map(fresh));
+        const [, result] = await watcher.pipeline([["MULTI"], ["EXEC"]]);
+        if (result?.value === null) {
+          aborting.push(write.join(" "));
+        }
+      }
+      return aborting;
+    }
+
+    it("tries every write command", async () => {
+      using dnd = await RawConnection.open(node);
+      const names = elementsOf(await dnd.send("COMMAND"))
+        .map(elementsOf)
+        .filter(([, , flags]) => elementsOf(flags).map(textOf).includes("write"))
+        .map(([name]) => textOf(name).toUpperCase());
+
+      expect(names).to.include("SET");
+      expect(WATCHED_WRITES.map(nameOf)).to.include.members(names);
+    });
+
+    for (const [how, carry] of Object.entries(CARRIERS)) {
+      for (const state of KEY_STATES) {
+        const tag = how === "alone" ? "" : " @slow";
+        it(`aborts for the same writes ${how}, if the key is ${state.title}${tag}`, async () => {
+          using watchers = await connectToBoth();
+          using writers = await connectToBoth();
+
+          const expected = await abortingWrites([watchers.redis, writers.redis], state, carry);
+          const actual = await abortingWrites([watchers.dnd, writers.dnd], state, carry);
+
+          const [actuals, expecteds] = [new Set(actual), new Set(expected)];
+          assert.deepEqual(
+            { needless: actuals.difference(expecteds), missed: expecteds.difference(actuals) },
+            { needless: new Set(), missed: new Set() },
+          );
+        });
+      }
+    }
+  });
 
   it("returns a score of negative zero, and stores it as zero", async () => {
     const commands = ["ZUNION", "ZINTER"].flatMap((name) => [
