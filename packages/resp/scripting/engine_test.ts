@@ -103,6 +103,15 @@ describe("The Lua engine", () => {
     expect(allocations).to.be.below(2 * 13_000 * 9);
   });
 
+  it("encodes a table whose keys are times in milliseconds as an object, with all keys", async () => {
+    for (const other of ["[1700000000124] = 2", "[2] = 2", "[20] = 2", "2"]) {
+      const reply = await evaluate(`return cjson.encode({ [1700000000123] = 1, ${other} })`);
+
+      const decoded = JSON.parse(reply?.split(" ")[1] ?? "") as object;
+      expect(Object.keys(decoded), other).to.have.length(2).and.include("1700000000123");
+    }
+  });
+
   it("does not run bytecode", async () => {
     expect(await evaluate("\x1bLuaQ\x00\x01\x04\x04\x04\x08\x00")).to.include("unexpected symbol");
   });

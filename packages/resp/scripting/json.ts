@@ -53,6 +53,9 @@ const CHUNK_BYTES = 64 * 1024;
 
 const NEEDS_ESCAPE = /["\\/]|[^ -~\x80-\xff]/;
 
+/** Redis keeps an index in a C `int`. A larger key, such as a time in ms, makes an object. */
+const MAX_ARRAY_INDEX = 2 ** 31 - 1;
+
 /** A table, one of its keys and that key's value. */
 const SLOTS_PER_LEVEL = 3;
 
@@ -101,7 +104,7 @@ export function encodeJson(stack: LuaStack, settings: EncodeSettings): void {
     let [length, count] = [0, 0];
     for (lua._lua_pushnil(state); lua._lua_next(state, -2) !== 0; pop(1)) {
       const key = lua._lua_type(state, -2) === LuaType.Number ? lua._lua_tonumber(state, -2) : 0;
-      if (key < 1 || !Number.isInteger(key)) {
+      if (key < 1 || key > MAX_ARRAY_INDEX || !Number.isInteger(key)) {
         pop(2);
         return 0;
       }

@@ -15,6 +15,12 @@ const ENCODED = [
     "{ [11] = 1 }",
     "{ 1, 2, 3, 4, 5, [12] = 1 }",
   ],
+  ...["1.7e9", "2^31 - 1", "2^31", "2^32 + 1", "1700000000123", "2^53", "1e300", "1/0"].flatMap(
+    (key) => [`{ [${key}] = 1 }`, `{ [-(${key})] = 1 }`, `{ [${key} + 0.5] = 1 }`],
+  ),
+  ...["[1700000000124] = 2", "'a', 'b'", "a = 2", "[0] = 2", "[-1] = 2", "[1.5] = 2"].map(
+    (other) => `{ [1700000000123] = 1, ${other} }`,
+  ),
   ...["{ [0] = 1 }", "{ [1.5] = 1 }", "{ [-1] = 1 }", "{ 1, a = 2 }", "{ ['a/\\n'] = cjson.null }"],
   ...[
     "{ id = 1, name = 'a', tags = { 'b' }, done = false }",
@@ -52,6 +58,7 @@ const DECODED = [
 const CONFIGURED = [
   "json.encode_sparse_array(true) return json.encode({ [20] = 1 })",
   "json.encode_sparse_array(nil, 0) return json.encode({ [20] = 1 })",
+  "json.encode_sparse_array(nil, 0) return json.encode({ [1700000000123] = 1 })",
   "return { json.encode_sparse_array('on', 3) }",
   "json.encode_max_depth(1) return json.encode({ {} })",
   "json.decode_max_depth(1) return json.decode('[[]]')",
