@@ -3,8 +3,6 @@ import { mock } from "node:test";
 import { performance } from "@dnd/async";
 import { expect } from "chai";
 import { connect, MemoryHost, type Send } from "../_test_host.ts";
-import { extendTimeLimit } from "../scripting/_test_utils.ts";
-import { scriptTimeoutMs } from "../scripting/invocation.ts";
 import { HASH, SET, SORTED_SET } from "./encoding.ts";
 
 const NAMES = Array.from({ length: 9000 }, (_, index) => `m${index}`);
@@ -51,36 +49,7 @@ for (const { type, add, remove, scan } of [
       });
     }
 
-    it("is decoded outside the time limit of a script", async () => {
-      mock.method(type, "parse", (json: string) => {
-        const endsAt = performance.now() + scriptTimeoutMs(NAMES.length, 1);
-        while (performance.now() < endsAt) {
-          parse(json);
-        }
-        return parse(json);
-      });
-
-      const script = `return redis.call('${remove}', 'k', 'm0')`;
-      expect(await send(["eval", script, "1", "k"])).to.deep.equal([":1"]);
-    });
-
-    it("gives a script more time than one large member does", async () => {
-      await send(["sadd", "single", "x".repeat(200_000)]);
-      const limitMsOf = async (key: string) => {
-        const [reply = ""] = await send([
-          "eval",
-          "while redis.call('exists', KEYS[1]) == 1 do end",
-          "1",
-          key,
-        ]);
-        return Number(/time limit of (\d+) ms/.exec(reply)?.[1]);
-      };
-
-      expect(await limitMsOf("k")).to.be.above(await limitMsOf("single"));
-    });
-
     it("limits the bytes that all the commands of a script take", async () => {
-      extendTimeLimit();
       const script = `for _ = 1, 17 do redis.call('${remove}', 'k', ARGV[1]) end`;
 
       const replies = await send(["eval", script, "1", "k", "x".repeat(2 ** 20)]);

@@ -5,7 +5,7 @@ import { nextIteration } from "@dnd/async";
 import { typeOf } from "../commands/types.ts";
 import type { StoredValue } from "../host.ts";
 
-export const SMALL_COLLECTION_BYTES: number = 16 * 1024;
+const SMALL_COLLECTION_BYTES = 16 * 1024;
 
 /** A waiting read holds its value. Beyond this total, reads skip the wait to free their memory. */
 const MAX_WAITING_BYTES = 64 * 1024 * 1024;

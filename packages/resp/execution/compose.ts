@@ -7,7 +7,7 @@ import type { KeyPlan } from "../commands/command.ts";
 import { Draft } from "../commands/types.ts";
 import { type KeyChange, NO_CHANGES, type Origin, Workspace } from "../commands/workspace.ts";
 import { AbortingError, asReply, INTERRUPTED, LimitError, type Reply, sizeOf } from "../reply.ts";
-import { startStopwatch } from "../stopwatch.ts";
+import { MAX_BLOCKING_MS, startStopwatch } from "../stopwatch.ts";
 import type { Job, JobResult } from "./job.ts";
 
 /**
@@ -15,12 +15,6 @@ import type { Job, JobResult } from "./job.ts";
  * a collection took longer, they get as long as that, because another operation would repeat it.
  */
 const TIME_SLICE_MS = 50;
-
-/**
- * Limits how long a job may block the event loop. Its plans run without yielding, and each of them
- * may run a script or return a large collection. The limit grows with its keys.
- */
-const JOB_TIMEOUT_MS = { perKey: 500, max: 2500 };
 
 /** The results of the jobs that have run, or undefined if memory has run out. */
 export type Results = JobResult[] | undefined;
@@ -90,14 +84,14 @@ function apply(job: Job, workspace: Workspace, setup: Readonly<Setup>): Attempt 
     return "must-wait";
   }
 
-  const timeoutMs = Math.min(JOB_TIMEOUT_MS.perKey * job.keys.length, JOB_TIMEOUT_MS.max);
   const isOver = startTimer(job.plans.length, setup);
   const replies: Reply[] = [];
   let neededBytes = 0;
 
   for (const plan of job.plans) {
-    if (replies.length > 0 && isOver(timeoutMs)) {
-      return timeoutError(timeoutMs);
+    // The plans run without yielding, and each may run a script or return a large collection.
+    if (replies.length > 0 && isOver(MAX_BLOCKING_MS)) {
+      return timeoutError();
     }
     const bytesBefore = workspace.addedBytes;
     const reply = tryPlan(plan, workspace);
@@ -149,9 +143,9 @@ function startTimer(itemCount: number, setup: Readonly<Setup>): (limitMs: number
     readCpuMs() - (setup.cpuMs - earlierSetupMs) >= limitMs;
 }
 
-function timeoutError(timeoutMs: number): LimitError {
+function timeoutError(): LimitError {
   return new LimitError(
-    `ERR the commands of the transaction have exceeded ${timeoutMs} ms, and have changed ` +
+    `ERR the commands of the transaction have exceeded ${MAX_BLOCKING_MS} ms, and have changed ` +
       "nothing; send fewer at a time",
   );
 }

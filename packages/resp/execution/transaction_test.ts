@@ -29,17 +29,17 @@ function repeat(count: number, commandsOf: (index: number) => Commands): Command
 describe("A transaction", () => {
   afterEach(() => mock.reset());
 
-  it("may compute for longer on several keys than on one", async () => {
+  it("is discarded once it has computed for too long", async () => {
     // Each command seems to take 100 ms.
     let [cpuMs, elapsedMs] = [0, 0];
     mock.method(process, "threadCpuUsage", () => ({ user: (cpuMs += 100) * 1000, system: 0 }));
     mock.method(performance, "now", () => (elapsedMs += 10_000));
     const send = connect(new MemoryHost());
-    const run = async (keyCount: number) =>
-      (await send("multi", ...repeat(10, (index) => [`incr k${index % keyCount}`]), "exec")).at(-1);
+    const run = async (count: number) =>
+      (await send("multi", ...repeat(count, () => ["incr k"]), "exec")).at(-1);
 
-    expect(await run(1)).to.match(/^-EXECABORT .* exceeded 500 ms/);
-    expect(await run(5)).to.match(/^\*10 /);
+    expect(await run(30)).to.match(/^-EXECABORT .* exceeded 2500 ms/);
+    expect(await run(10)).to.match(/^\*10 :1 /);
   });
 
   it("does not select a database if it is discarded for its size", async () => {

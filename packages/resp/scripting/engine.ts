@@ -4,11 +4,17 @@
 // A Lua error unwinds the stack as a JavaScript exception. Code that Lua has called must therefore
 // catch nothing, and everything that allocates must run inside `lua_pcall`.
 import { createContext, Script as VmScript } from "node:vm";
-import { LUA_REGISTRYINDEX, LuaApi, LuaType } from "wasmoon-lua5.1";
+import { LUA_REGISTRYINDEX, LuaApi, LuaEventMasks, LuaType } from "wasmoon-lua5.1";
 import { INTERRUPTED, OK, type Reply, ReplyError, toText } from "../reply.ts";
+import { MAX_BLOCKING_MS } from "../stopwatch.ts";
 import { loadCjson } from "./cjson.ts";
 import { LuaHeap, MAX_HEAP_BYTES } from "./heap.ts";
-import { type Invocation, memoryLimitError, SCRIPT_TIMEOUT_MS } from "./invocation.ts";
+import {
+  type Invocation,
+  memoryLimitError,
+  stepLimitError,
+  STEPS_PER_COMMAND,
+} from "./invocation.ts";
 import type { LuaExports, LuaStack } from "./json.ts";
 import { PRELUDE } from "./prelude.ts";
 import { type Script, sha1Hex } from "./script_store.ts";
@@ -22,6 +28,9 @@ const MAX_ENGINE_BYTES = 4 * MAX_HEAP_BYTES;
 /** A deeper reply is most likely a table that contains itself. */
 const MAX_REPLY_DEPTH = 100;
 
+/** Lua reports its instructions in batches of this size. */
+const STEPS_PER_HOOK = 10_000;
+
 const INT64_LIMIT = 2 ** 63;
 const LUA_GCSTOP = 0;
 const LUA_GCRESTART = 1;
@@ -30,7 +39,7 @@ const LUA_GCRESTART = 1;
 type WasmModule = LuaApi["module"] & LuaExports;
 
 export class LuaEngine {
-  /** False once a script was interrupted, which leaves the C runtime in an undefined state. */
+  /** False once a script was stopped, which leaves the C runtime in an undefined state. */
   isUsable = true;
 
   readonly #lua: LuaApi;
@@ -48,6 +57,7 @@ export class LuaEngine {
    * collection keeps the arguments of its edits until the script ends.
    */
   #remainingBytes = 0;
+  #steps = 0;
 
   static async load(): Promise<LuaEngine> {
     return new LuaEngine(await LuaApi.initialize());
@@ -70,13 +80,15 @@ export class LuaEngine {
       return 0;
     });
     this.#runPrelude();
+    const hook = this.#module.addFunction(() => this.#countSteps(STEPS_PER_HOOK), "vii");
+    lua.lua_sethook(this.#state, hook, LuaEventMasks.Count, STEPS_PER_HOOK);
     this.#heap.saveSnapshot();
     this.#removeHostAccess();
   }
 
   /**
    * Runs a script in a fresh state, and returns its reply, which may be an error. Without an
-   * invocation, it only compiles the script. It returns `INTERRUPTED` once the time limit has
+   * invocation, it only compiles the script. It returns `INTERRUPTED` once `MAX_BLOCKING_MS` have
    * elapsed, even if the process was paused meanwhile.
    *
    * @throws {LimitError}
@@ -85,10 +97,10 @@ export class LuaEngine {
     let reply: Reply = null;
     this.#task = () => (reply = this.#evaluate(script, invocation));
     this.#invocation = invocation;
+    this.#steps = 0;
 
     try {
-      const timeout = invocation?.timeoutMs ?? SCRIPT_TIMEOUT_MS;
-      this.#entry.runInContext(this.#context, { timeout });
+      this.#entry.runInContext(this.#context, { timeout: MAX_BLOCKING_MS });
     } catch (error) {
       this.isUsable = false;
       if ((error as NodeJS.ErrnoException).code === "ERR_SCRIPT_EXECUTION_TIMEOUT") {
@@ -200,8 +212,17 @@ export class LuaEngine {
     return Number(status) === 0;
   }
 
+  /** Stops a script at its limit. It could catch a Lua error, but not this exception. */
+  #countSteps(count: number): void {
+    this.#steps += count;
+    if (this.#invocation !== undefined && this.#steps > this.#invocation.maxSteps) {
+      throw stepLimitError(this.#invocation.maxSteps);
+    }
+  }
+
   /** Runs the command whose arguments are on the stack, and pushes its reply. */
   #callCommand(): Reply {
+    this.#countSteps(STEPS_PER_COMMAND);
     const request = this.#readArguments();
     const reply =
       request instanceof ReplyError ? request : (this.#invocation?.call(request) ?? null);

@@ -2,19 +2,20 @@
 import { mock } from "node:test";
 import { expect } from "chai";
 import { connect, MemoryHost, type Send } from "../_test_host.ts";
-import { extendTimeLimit } from "./_test_utils.ts";
+import { setTimeLimit } from "./_test_utils.ts";
 import { LuaHeap } from "./heap.ts";
 
+const STEPS = /^-ERR the script has exceeded its limit of \d+ steps/;
 const TIME = /^-ERR the script has exceeded its time limit/;
 const MEMORY = /^-ERR the script has exceeded its memory limit/;
 
 const HOSTILE_SCRIPTS: Record<string, [source: string, error: RegExp]> = {
-  "a loop": ["while true do end", TIME],
-  "a loop inside pcall": ["while true do pcall(function() while true do end end) end", TIME],
-  "a loop of commands": ["while true do redis.call('get', KEYS[1]) end", TIME],
+  "a loop": ["while true do end", STEPS],
+  "a loop inside pcall": ["while true do pcall(function() while true do end end) end", STEPS],
+  "a loop of commands": ["while true do redis.call('get', KEYS[1]) end", STEPS],
   "a loop in an error's text": [
     "error(setmetatable({}, { __tostring = function() while true do end end }))",
-    TIME,
+    STEPS,
   ],
   "a backtracking pattern": ["string.find(('a'):rep(5000), ('a*'):rep(20) .. 'b')", TIME],
   "a recursing pattern": ["string.find(('a'):rep(3e5), ('a?'):rep(3e5))", MEMORY],
@@ -45,6 +46,8 @@ describe("The Lua engine", () => {
   beforeEach(() => {
     host = new MemoryHost();
     send = connect(host);
+    // On an overloaded machine, the time limit could otherwise come before the one under test.
+    setTimeLimit(60_000);
   });
 
   afterEach(() => mock.reset());
@@ -56,14 +59,36 @@ describe("The Lua engine", () => {
 
   for (const [name, [source, error]] of Object.entries(HOSTILE_SCRIPTS)) {
     it(`stops ${name}, undoes its write, and runs the next script`, async () => {
-      if (error === MEMORY) {
-        extendTimeLimit();
+      if (error === TIME) {
+        mock.reset();
       }
 
       expect(await evaluate(`redis.call('set', KEYS[1], 1) ${source}`)).to.match(error);
       expect(await evaluate("return redis.call('exists', KEYS[1])")).to.equal(":0");
     });
   }
+
+  it("counts the steps of each script from zero", async () => {
+    for (let run = 0; run < 3; run++) {
+      expect(await evaluate("for _ = 1, 1e7 do end return 1")).to.equal(":1");
+    }
+  });
+
+  it("allows more steps for larger keys, values and arguments", async () => {
+    const text = "x".repeat(1000);
+    await send(["mset", "a", "1", text, "1", "b", text]);
+    const loop = "if redis.call('exists', KEYS[1]) == 1 then while true do end end";
+    const limitFor = async (key: string, argument: string) => {
+      const [reply = ""] = await send(["eval", loop, "1", key, argument]);
+      return Number(/limit of (\d+) steps/.exec(reply)?.[1]);
+    };
+
+    const least = await limitFor("a", "");
+
+    expect(await limitFor(text, "")).to.be.above(least);
+    expect(await limitFor("b", "")).to.be.above(least);
+    expect(await limitFor("a", text)).to.be.above(least);
+  });
 
   it("turns endless recursion into an error", async () => {
     for (const call of ["1 + f()", "string.gsub('a', '.', f)", "table.sort({ 1, 2 }, f)"]) {
@@ -84,7 +109,6 @@ describe("The Lua engine", () => {
   });
 
   it("decodes and encodes 400 kB of JSON without allocating more than its values", async () => {
-    extendTimeLimit();
     const items = Array.from({ length: 10_000 }, (_, id) => [id, `user ${id}`, 2.5, [true, null]]);
     const json = JSON.stringify([...items, ...items.slice(7000)]);
     const reallocate = Reflect.get(LuaHeap.prototype, "reallocate");
@@ -136,7 +160,6 @@ describe("The Lua engine", () => {
   });
 
   it("collects garbage, so that only the live memory counts", async () => {
-    extendTimeLimit();
     const source = "local s = ('x'):rep(1e5) for i = 1, 200 do local _ = s .. i end return 1";
 
     expect(await evaluate(source)).to.equal(":1");

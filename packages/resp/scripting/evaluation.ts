@@ -2,9 +2,6 @@
 // ordinary commands to a local copy of its keys. The store sees only the final state, so a script
 // has the same guarantees as INCR.
 import assert from "node:assert/strict";
-import { COLLECTION_TYPES, SORTED_SET } from "../collections/encoding.ts";
-import { hashRankingOf, rankingOf } from "../collections/ranking.ts";
-import { SMALL_COLLECTION_BYTES } from "../collections/turns.ts";
 import { toKeyword } from "../commands/arguments.ts";
 import { timeReply } from "../commands/client.ts";
 import {
@@ -16,9 +13,9 @@ import {
   type PendingScript,
   usesKeys,
 } from "../commands/command.ts";
-import { collectionOf, contentOf, typeOf } from "../commands/types.ts";
+import { contentOf } from "../commands/types.ts";
 import { Workspace } from "../commands/workspace.ts";
-import type { LikelyEffect, StoredValue } from "../host.ts";
+import type { LikelyEffect } from "../host.ts";
 import {
   asReply,
   INTERRUPTED,
@@ -28,24 +25,17 @@ import {
   toText,
   UnsupportedError,
 } from "../reply.ts";
-import { scriptTimeoutMs } from "./invocation.ts";
+import { maxStepsFor } from "./invocation.ts";
 import type { Script } from "./script_store.ts";
 
 /** The commands that a script may call although they name no key. */
 const KEYLESS_COMMANDS = ["echo", "ping", "time"];
-
-/** The commands that need each order of a collection. A wrong guess only costs time. */
-const NEEDS_RANKING = /z(rev|rem)?ran[gk]|zpop|z(lex)?count/i;
-const NEEDS_HASH_RANKING = /[hsz]scan|spop|rand(member|field)/i;
 
 /**
  * A script is expected to write after this many runs that all did. The script of a contended lock
  * must stay below that: its refusals are cheap, and disturb no holder, only if they are predicted.
  */
 const MIN_CONSECUTIVE_WRITES = 16;
-
-/** How many large collections are decoded before a script starts, which may use none of them. */
-const MAX_SET_UP_KEYS = 8;
 
 const READ_ONLY_SCRIPT = "ERR Write commands are not allowed from read-only scripts.";
 const NO_WRITE_PERMISSION = "NOPERM No permissions to write the key of the script";
@@ -134,27 +124,19 @@ export class Evaluation implements PendingScript {
 
   /** Call it only after `isReady` has succeeded. The result may be `INTERRUPTED`. */
   run(workspace: Workspace): Reply {
-    const { client, keys, args, storeKeys } = this.#request;
+    const { client, keys, args } = this.#request;
     if (this.#failure !== undefined) {
       throw this.#failure;
     }
 
     const script = this.#script;
     assert(script !== undefined, "a script runs only once it has been found");
-    const memberCount = storeKeys
-      .values()
-      .map((key) => workspace.get(key))
-      .filter((current) => current !== undefined)
-      .filter((current) => contentOf(current).length > SMALL_COLLECTION_BYTES)
-      .take(MAX_SET_UP_KEYS)
-      .reduce((count, current) => count + setUpCollection(current, script), 0);
 
     const effects: Effects = { workspace: new Workspace(workspace, workspace.now) };
     const call = (request: Buffer[]) => this.#call(request, effects);
     const isFirstRun = !this.#hasRun;
     this.#hasRun = true;
-    const timeoutMs = scriptTimeoutMs(memberCount, storeKeys.size);
-    const invocation = { keys, args, call, timeoutMs };
+    const invocation = { keys, args, call, maxSteps: maxStepsFor(this.#inputBytes(workspace)) };
     const reply = client.scripts.runner.run(script, this.#usage, invocation);
     if (reply === INTERRUPTED) {
       this.#hasRun = false;
@@ -187,6 +169,12 @@ export class Evaluation implements PendingScript {
       signal.throwIfAborted();
       return this.run(new Workspace({ get: () => undefined }, host.keyspace.now()));
     });
+  }
+
+  #inputBytes(workspace: Workspace): number {
+    const { keys, args, storeKeys } = this.#request;
+    const values = Array.from(storeKeys, (key) => contentOf(workspace.get(key)));
+    return [...keys, ...args, ...values].reduce((sum, { length }) => sum + length, 0);
   }
 
   #call(request: Buffer[], effects: Effects): Reply {
@@ -264,36 +252,5 @@ export class Evaluation implements PendingScript {
     if (NO_WRITES_SHEBANG.test(toText(source.subarray(0, MAX_SHEBANG_BYTES)))) {
       throw new ReplyError(READ_ONLY_SCRIPT);
     }
-  }
-}
-
-/**
- * Decodes and sorts a collection before a script starts. The engine cannot pause its time limit, so
- * even a script that removes one member could otherwise fail on every attempt.
- *
- * @returns the number of members, which is 0 for any other value
- */
-function setUpCollection(current: StoredValue, { source }: Script): number {
-  const type = COLLECTION_TYPES.find(({ name }) => name === typeOf(current));
-  if (type === undefined) {
-    return 0;
-  }
-
-  try {
-    const { members } = collectionOf<unknown>(current, type);
-    const text = toText(source);
-    if (type === SORTED_SET && NEEDS_RANKING.test(text)) {
-      rankingOf(collectionOf(current, SORTED_SET).members);
-    }
-    if (NEEDS_HASH_RANKING.test(text)) {
-      hashRankingOf(members);
-    }
-    return members.size;
-  } catch (error) {
-    // Malformed JSON is reported by the command that reads it. The script may only delete the key.
-    if (!(error instanceof ReplyError)) {
-      throw error;
-    }
-    return 0;
   }
 }

@@ -102,13 +102,13 @@ describe("A script", () => {
   it("does not run once the scripts of a client that has gone have taken 250 ms", async () => {
     const session = new Session(host);
     const loop = (key: string) => ["eval", LOOP, "1", key].map((word) => Buffer.from(word));
-    const loops = [..."abcdef"].map((key) => session.execute(loop(key), () => true));
+    const loops = [..."abcdefghij"].map((key) => session.execute(loop(key), () => true));
     await Promise.race(loops);
 
     session.close();
 
     const replies = (await Promise.all(loops)).map((chunks) => Buffer.concat(chunks).toString());
-    expect(replies.filter((reply) => reply.includes("250 ms"))).to.have.length.below(4);
+    expect(replies.filter((reply) => reply.includes("has exceeded"))).to.have.length.below(7);
   });
 
   it("of an ordinary transaction runs after its client has gone, despite an earlier slow one", async () => {
@@ -158,12 +158,12 @@ describe("A script", () => {
   });
 
   it("is not applied in part if its transaction takes too long", async () => {
-    const source = "for _ = 1, 1e5 do end return redis.call('incr', KEYS[1])";
+    const source = "for _ = 1, 1e6 do end return redis.call('incr', KEYS[1])";
     const transaction = Array.from({ length: 5_000 }, () => ["eval", source, "1", "key"]);
 
     const replies = await send("multi", ...transaction, "exec", "exists key");
 
-    expect(replies.at(-2)).to.match(/^-EXECABORT .* the transaction have exceeded 500 ms/);
+    expect(replies.at(-2)).to.match(/^-EXECABORT .* the transaction have exceeded 2500 ms/);
     expect(replies.at(-1)).to.equal(":0");
   });
 

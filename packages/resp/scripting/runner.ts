@@ -8,24 +8,25 @@
 // that script on any connection, because a client may have a pool of them. After each slow script,
 // the others therefore have the engine to themselves for a while.
 //
-// A script is judged by its CPU time, because the process may be paused in the middle of it. The
-// engine can only interrupt it by the elapsed time, so a script that had barely run starts again.
+// A script is charged its CPU time, because the process may be paused in the middle of it. The
+// engine interrupts it by the elapsed time, so a script that had barely run starts again.
 import { performance, sleep } from "@dnd/async";
 import { INTERRUPTED, LimitError, type Reply } from "../reply.ts";
-import { startStopwatch } from "../stopwatch.ts";
+import { MAX_BLOCKING_MS, startStopwatch } from "../stopwatch.ts";
 import type { LuaEngine } from "./engine.ts";
-import {
-  type Invocation,
-  memoryLimitError,
-  SCRIPT_TIMEOUT_MS,
-  timeLimitError,
-} from "./invocation.ts";
+import { type Invocation, memoryLimitError, timeLimitError } from "./invocation.ts";
 import type { Script } from "./script_store.ts";
 
 const SLOW_SCRIPT_MS = 10;
 
-/** Less than the time limit, or an endless script that shares its core would always run twice. */
-const MAX_INTERRUPTED_SHARE = 0.5;
+/**
+ * An interrupted script starts again until it has had this much CPU time. More would let an endless
+ * script on a busy machine block the node several times.
+ */
+const MAX_INTERRUPTED_CPU_MS = 125;
+
+/** The CPU time that remains for the scripts of a connection that has closed. */
+const BUDGET_AFTER_CLOSE_MS = 250;
 
 /**
  * How long the lower limit applies to a connection after a slow script. If the penalty never
@@ -120,26 +121,23 @@ export class ScriptRunner {
       throw memoryLimitError();
     }
 
-    const timeoutMs = invocation?.timeoutMs ?? SCRIPT_TIMEOUT_MS;
     const startedAt = performance.now();
     const readCpuMs = startStopwatch();
     let reply: Reply = null;
-    let chargedMs: number | undefined;
     try {
       reply = engine.run(script, invocation);
       if (reply === INTERRUPTED) {
         usage.interruptedMs += readCpuMs();
-        if (usage.interruptedMs >= timeoutMs * MAX_INTERRUPTED_SHARE) {
-          chargedMs = timeoutMs;
-          throw timeLimitError(timeoutMs);
+        if (usage.interruptedMs >= MAX_INTERRUPTED_CPU_MS) {
+          throw timeLimitError();
         }
       }
       return reply;
     } finally {
-      chargedMs ??= readCpuMs();
+      const chargedMs = readCpuMs();
       this.#budgetMs -= chargedMs;
       // Other work has waited for all the elapsed time, but only a pause exceeds the time limit.
-      extendCooldown(Math.min(performance.now() - startedAt, timeoutMs));
+      extendCooldown(Math.min(performance.now() - startedAt, MAX_BLOCKING_MS));
 
       const hasBrokenEngine = !this.hasEngine && reply !== INTERRUPTED;
       if (chargedMs > SLOW_SCRIPT_MS || hasBrokenEngine) {
@@ -156,7 +154,7 @@ export class ScriptRunner {
    * that has only sent a FIN may still be reading, so that does not close the runner.
    */
   close(): void {
-    this.#budgetMs = Math.min(this.#budgetMs, SCRIPT_TIMEOUT_MS);
+    this.#budgetMs = Math.min(this.#budgetMs, BUDGET_AFTER_CLOSE_MS);
   }
 
   #penalize(script: Script): void {

@@ -1,7 +1,10 @@
+import process from "node:process";
 import { mock } from "node:test";
 import { performance, sleep } from "@dnd/async";
 import { expect } from "chai";
 import { connect, MemoryHost } from "../_test_host.ts";
+import { MAX_BLOCKING_MS } from "../stopwatch.ts";
+import { setTimeLimit } from "./_test_utils.ts";
 import { LuaEngine } from "./engine.ts";
 import { LuaHeap } from "./heap.ts";
 import { ScriptRunner } from "./runner.ts";
@@ -21,6 +24,26 @@ function pauseIn(method: "reallocate" | "restore", durationMs: number): void {
   );
 }
 
+describe("A slow machine", () => {
+  afterEach(() => mock.reset());
+
+  const transaction = ["multi", INCREMENT, "expire key 9", "exec"];
+  for (const [title, commands, reply] of [
+    ["a script", [INCREMENT], ":2"],
+    ["a transaction", transaction, "*2 :2 :1"],
+  ] satisfies [string, (string | string[])[], string][]) {
+    it(`does not fail ${title}`, async () => {
+      const send = connect(new MemoryHost());
+      await send(INCREMENT);
+      // The next script takes 600 ms, all of which count as CPU time.
+      mock.method(process, "threadCpuUsage", () => ({ user: performance.now() * 1000, system: 0 }));
+      pauseIn("reallocate", 600);
+
+      expect((await send(...commands)).at(-1)).to.equal(reply);
+    });
+  }
+});
+
 describe("A pause of the process", () => {
   afterEach(() => mock.reset());
 
@@ -36,7 +59,8 @@ describe("A pause of the process", () => {
     it(`does not fail ${title}`, async () => {
       const send = connect(new MemoryHost());
       await send(INCREMENT, keyless);
-      pauseIn(method, 550);
+      setTimeLimit(250);
+      pauseIn(method, method === "restore" ? MAX_BLOCKING_MS : 300);
 
       expect((await send(...commands)).at(-1)).to.equal(reply);
     });

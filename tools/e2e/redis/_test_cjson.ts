@@ -45,9 +45,8 @@ const DECODED = [
     "'[1,]'",
     `'{"a":1,}'`,
     `'{"2":1,"1":2,"b":3,"a":4,"b":5,"__proto__":6}'`,
-    // The encoder writes this in two chunks. Many more values could exceed a script's time limit on
-    // a busy machine, so the engine's own test converts those.
-    `'[' .. ('{"id":1,"tags":["' .. ('a/b'):rep(200) .. '",2.5]},'):rep(100) .. '0]'`,
+    // This has 400 kB, so the encoder writes it in several chunks.
+    `'[' .. ('{"id":1,"tags":["a/b",2.5]},'):rep(15e3) .. '0]'`,
     "'[]\\0x'",
     "cjson.encode(bytes())",
   ],
