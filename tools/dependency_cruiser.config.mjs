@@ -73,7 +73,7 @@ const FOLDER_LAYERS = {
     ["access/"],
     ["options.ts"],
     ["options_schema.ts"],
-    ["addresses.ts", "version.ts"],
+    ["addresses.ts", "runtime.ts", "version.ts"],
   ],
   store: [
     ["mod.ts", "replica.ts"],

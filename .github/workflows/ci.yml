@@ -8,7 +8,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: "26"
+          node-version: "^26.15"
       - uses: actions/setup-go@v6
         with:
           go-version: "1.27"
@@ -32,5 +32,5 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: "26"
+          node-version: "^26.15"
       - run: npm ci && npx nx run simulation:test

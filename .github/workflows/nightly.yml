@@ -12,7 +12,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: "26"
+          node-version: "^26.15"
       - uses: actions/setup-go@v6
         with:
           go-version: "1.27"
@@ -49,7 +49,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v7
         with:
-          node-version: "26"
+          node-version: "^26.15"
       - uses: actions/setup-go@v6
         with:
           go-version: "1.27"
@@ -74,7 +74,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: "26"
+          node-version: "^26.15"
       - run: npm ci && npm run compat-check
   chart-check:
     runs-on: ubuntu-24.04
@@ -83,7 +83,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: "26"
+          node-version: "^26.15"
       - run: >-
           conda create -y -q -p "$RUNNER_TEMP/kubernetes" --override-channels -c conda-forge
           etcd kubernetes-client kubernetes-helm kubernetes-server

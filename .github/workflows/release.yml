@@ -17,7 +17,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v7
         with:
-          node-version: "26"
+          node-version: "^26.15"
       - uses: actions/setup-go@v6
         with:
           go-version: "1.27"
@@ -68,7 +68,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v7
         with:
-          node-version: "26"
+          node-version: "^26.15"
           registry-url: https://registry.npmjs.org
       - run: npm ci
       - name: Check the token before anything is tagged

@@ -6,8 +6,8 @@ import { DEADLINE_MS } from "./_test_utils.ts";
 import { PROGRAM, spawnDnd } from "./cli/_test_utils.ts";
 
 describe("the dnd command", () => {
-  it("refuses to run on a release of Node.js before 26", () => {
-    const downgrade = "data:text/javascript,delete Map.prototype.getOrInsertComputed";
+  it("refuses to run on a release of Node.js before 26.15", () => {
+    const downgrade = `data:text/javascript,Object.defineProperty(process.versions, "node", { value: "26.14.9" })`;
 
     const { status, stderr } = spawnSync(
       process.execPath,
@@ -15,7 +15,7 @@ describe("the dnd command", () => {
       { encoding: "utf8", timeout: DEADLINE_MS },
     );
 
-    expect(stderr).to.include("Node.js 26 or later");
+    expect(stderr).to.include("Node.js 26.15 or later");
     expect(status).to.equal(2);
   });
 

@@ -25,6 +25,8 @@ ENV LD_PRELOAD=libjemalloc.so.2
 COPY --from=build /dnd/node_modules /dnd/node_modules
 COPY tools/deploy/health.sh /usr/local/bin/dnd-health
 RUN ln -s /dnd/node_modules/.bin/dnd /usr/local/bin/dnd && install -d -o 1000 -m 700 /data
+# This fails if a cached base image is older than Node.js 26.15. Then build with --pull.
+RUN dnd --version
 # The container's IP address is not known in advance, so the node listens on all IPv4 and IPv6
 # interfaces. That requires encryption keys and API tokens, or DND_INSECURE=1 on a trusted network.
 ENV DND_ADDRESS=:: DND_DATA_DIR=/data

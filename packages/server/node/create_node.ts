@@ -1,4 +1,3 @@
-import process from "node:process";
 import { createDegradedReporter, invalidArgument } from "@dnd/api";
 import { clearTimeout, setTimeout } from "@dnd/async";
 import { parseHostPort } from "@dnd/gossip";
@@ -13,6 +12,7 @@ import { ResourceLimits } from "../http/limits/resource_limits.ts";
 import { Metrics } from "../metrics/metrics.ts";
 import { type Logger, type NodeOptions, resolveNodeOptions } from "../options.ts";
 import { RedisApi } from "../redis/redis_api.ts";
+import { findRuntimeProblem } from "../runtime.ts";
 import { ChangeLog } from "../services/watch/change_log.ts";
 import { CallRecorder } from "./call_recorder.ts";
 import { DndNode } from "./dnd_node.ts";
@@ -55,11 +55,9 @@ const SILENT_LOGGER: Logger = {
  * ```
  */
 export async function createNode(options: NodeOptions = {}): Promise<DndNode> {
-  // On an older runtime, the node would start, and then crash the application. See bin/dnd.js.
-  if (!("getOrInsertComputed" in Map.prototype)) {
-    throw invalidArgument(
-      `Cannot start a node: Node.js 26 or later is required, but this is ${process.version}`,
-    );
+  const runtimeProblem = findRuntimeProblem();
+  if (runtimeProblem !== undefined) {
+    throw invalidArgument(`Cannot start a node: ${runtimeProblem}`);
   }
 
   const settings = resolveNodeOptions(options);

@@ -18,10 +18,10 @@ describe("createNode()", () => {
     expect(JSON.parse(stdout)).to.deep.equal([]);
   });
 
-  it("refuses to start on a release of Node.js before 26", async () => {
+  it("refuses to start on a release of Node.js before 26.15", async () => {
     const script = `
       import { createNode } from ${JSON.stringify(import.meta.resolve("./create_node.ts"))};
-      delete Map.prototype.getOrInsertComputed;
+      Object.defineProperty(process.versions, "node", { value: "26.14.9" });
       await createNode({ ephemeral: true }).then(
         (node) => node.close(),
         (error) => console.log(error.message),
@@ -29,6 +29,6 @@ describe("createNode()", () => {
     const args = ["--input-type=module", "--eval", script];
     const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: DEADLINE_MS });
 
-    expect(stdout).to.include("Node.js 26 or later");
+    expect(stdout).to.include("Node.js 26.15 or later");
   });
 });

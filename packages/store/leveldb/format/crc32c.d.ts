@@ -4,7 +4,7 @@ declare module "crc-32/crc32c.js" {
   export default crc32;
 }
 
-// Recent releases of Node.js 26 have this function, but @types/node does not.
+// Node.js has this function, but @types/node does not.
 declare module "node:zlib" {
   const crc32c: ((bytes: Uint8Array) => number) | undefined;
 }

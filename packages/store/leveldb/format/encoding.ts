@@ -4,7 +4,7 @@ import portableCrc32c from "crc-32/crc32c.js";
 
 const CHECKSUM_MASK = 0xa282ead8;
 
-/** Deno, Bun and the early releases of Node.js 26 have no `zlib.crc32c`. */
+/** Deno and Bun have no `zlib.crc32c`. */
 const crc32c = zlib.crc32c ?? ((bytes: Uint8Array) => portableCrc32c.buf(bytes));
 
 /** Computes a checksum as LevelDB stores it: a CRC-32C that is rotated and offset. */
