@@ -24,7 +24,7 @@ import { hashRankingOf } from "./ranking.ts";
  */
 const PAGE_MEMBERS = 1000;
 
-/** A script may ask for less, because a command for each member has to fit its time limit. */
+/** A script may ask for less, because it blocks the node while it handles a page. */
 const MIN_SCRIPT_PAGE_MEMBERS = 100;
 
 /** Redis returns a compact collection of up to this size as one page, and callers rely on it. */
