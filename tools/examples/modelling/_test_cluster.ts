@@ -1,5 +1,5 @@
 // The cluster that the tests of a suite share, and a crash in the middle of their calls.
-import { type Client, createClient } from "@dnd/client";
+import { type Client, createClient, type Transaction } from "@dnd/client";
 import {
   Cluster,
   eventually,
@@ -39,8 +39,7 @@ export function useCluster(suite: Mocha.Suite): TestCluster {
 
     for (const home of nodes.keys()) {
       const urls = [...nodes.slice(home), ...nodes.slice(0, home)].map(({ url }) => url);
-      const options = { urls, inOrder: true, consistency: "quorum", ...GENEROUS_TIMEOUT } as const;
-      clients.push(createClient(options));
+      clients.push(createClient({ urls, inOrder: true, ...GENEROUS_TIMEOUT }));
     }
   });
   suite.beforeEach(async () => {
@@ -72,7 +71,7 @@ export function useCluster(suite: Mocha.Suite): TestCluster {
 
 /** Returns the values of all keys with a prefix, by key and in order. */
 export async function readAll<T>(dnd: Client, prefix: string): Promise<Map<string, T>> {
-  const items = await Array.fromAsync(dnd.entries<T>({ prefix, values: true }));
+  const items = await Array.fromAsync(dnd.entries<T>({ prefix, values: true, r: "quorum" }));
   return new Map(items.map(({ key, value }) => [key, value]));
 }
 
@@ -85,5 +84,18 @@ export function afterFirstList(dnd: Client, interfere: () => Promise<unknown>): 
     await (interference ??= interfere());
     yield* items;
   }
-  return { ...dnd, entries: entries as Client["entries"] };
+
+  const wrap = (tx: Transaction): Transaction => ({
+    ...tx,
+    list: (async (options, protection) => {
+      const page = await tx.list(options, protection);
+      await (interference ??= interfere());
+      return page;
+    }) as Transaction["list"],
+  });
+  return {
+    ...dnd,
+    entries: entries as Client["entries"],
+    transact: (fn, options) => dnd.transact((tx) => fn(wrap(tx)), options),
+  };
 }

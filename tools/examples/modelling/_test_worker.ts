@@ -34,7 +34,7 @@ const handle: Handler = async ({ payload }) => {
   return (tx) => tx.increment(key("done", payload as number));
 };
 
-await work(createClient({ urls, inOrder: true, consistency: "quorum" }), handle, {
+await work(createClient({ urls, inOrder: true }), handle, {
   signal: new AbortController().signal,
   concurrency: 4,
   leaseMs: 3_000,

@@ -1,27 +1,38 @@
 // Books a room unless another booking overlaps. A booking includes its start, but not its end.
+import { isDeepStrictEqual } from "node:util";
 import type { Client } from "@dnd/client";
-import { key } from "./keys.ts";
+import { checkInteger, idText, key } from "./keys.ts";
 
 export type Booking = { id: string; room: string; startMs: number; endMs: number };
 
+/** Returns whether this very booking is stored, by this call or by an earlier one. */
 export async function book(dnd: Client, booking: Booking): Promise<boolean> {
-  const { id, room, startMs, endMs } = booking;
+  const { startMs, endMs } = booking;
+  const room = idText(booking.room);
+  checkInteger("startMs", startMs, 0);
+  checkInteger("endMs", endMs, 0);
   if (startMs >= endMs) {
     throw new RangeError("A booking must end after its start");
   }
-  return dnd.transact(async (tx) => {
-    await tx.get(key("guards", room));
 
+  return dnd.transact(async (tx) => {
     // Bookings never overlap, so only the last one that starts before `endMs` matters.
     const range = { prefix: key("bookings", room, ""), end: key("bookings", room, endMs) };
-    const [last] = await Array.fromAsync(
-      dnd.entries<Booking>({ ...range, reverse: true, limit: 1, values: true, r: "quorum" }),
+    const { items } = await tx.list<Booking>(
+      { ...range, reverse: true, limit: 1, values: true },
+      { guard: key("guards", room) },
     );
-    if (last !== undefined && last.value.endMs > startMs) {
-      return last.value.id === id; // A repeated call finds its own booking.
+    const last = items[0]?.value;
+    if (last !== undefined && last.endMs > startMs) {
+      return isDeepStrictEqual(asStored(last), asStored(booking));
     }
     tx.put(key("bookings", room, startMs), booking);
-    tx.increment(key("guards", room));
     return true;
   });
+}
+
+/** Replaces each field by its JSON text, so that a `Date` equals its stored form. */
+function asStored(booking: Booking): unknown {
+  const toText = (_: string, value: unknown, json?: { source?: string }) => json?.source ?? value;
+  return JSON.parse(JSON.stringify(booking), toText);
 }

@@ -7,7 +7,7 @@ import { saveUser } from "./users.ts";
 import { work } from "./worker.ts";
 
 const urls = [process.env["DND_URL"] ?? "http://127.0.0.1:6080"];
-await using dnd = createClient({ urls, consistency: "quorum" });
+await using dnd = createClient({ urls });
 
 const requestId = crypto.randomUUID(); // Keep it to repeat the call.
 await once(dnd, requestId, async (tx) => {

@@ -16,8 +16,8 @@ const jobCount = parsePositive("The number of jobs", process.argv[2] ?? "10000")
 await using cluster = new Cluster({ flags: ["--log-level=error"] });
 await cluster.start(NODES);
 const urls = cluster.nodes.map(({ url }) => url);
-await using producer = createClient({ urls, consistency: "quorum" });
-await using consumer = createClient({ urls, consistency: "quorum" });
+await using producer = createClient({ urls });
+await using consumer = createClient({ urls });
 
 /** Returns the seconds from the first enqueue until the last job has been completed. */
 async function passJobs(count: number): Promise<number> {

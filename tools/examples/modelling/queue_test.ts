@@ -73,7 +73,7 @@ describe("The job queue, on three nodes", function () {
     await client().transact(async (tx) => {
       enqueue(tx, "repeated");
       if ((await tx.get("contended")) === undefined) {
-        await client().put("contended", true);
+        await client(1).put("contended", true);
       }
     });
 
