@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import type { Client, Transaction } from "@dnd/client";
 import { idText, key } from "./keys.ts";
 
-export type Writes = (tx: Transaction) => void | Promise<void>;
+export type Writes = (tx: Transaction) => unknown;
 
 /** Returns false, and writes nothing, if the request has already been applied. */
 export async function once(dnd: Client, requestId: string, writes: Writes, request = "") {

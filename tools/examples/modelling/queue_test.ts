@@ -3,18 +3,23 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once as onceEmitted } from "node:events";
 import { join } from "node:path";
 import process from "node:process";
+import { inspect } from "node:util";
 import { type Client, DndError } from "@dnd/client";
 import { DEADLINE_MS, eventually, waitUntil } from "@dnd/harness";
 import { expect } from "chai";
+import * as fc from "fast-check";
+import { FEW_RUNS, oddJson, parseExactly } from "./_test_arbitraries.ts";
 import { readAll, useCluster } from "./_test_cluster.ts";
 import type { WorkerSettings } from "./_test_worker.ts";
 import { key } from "./keys.ts";
 import { once } from "./once.ts";
-import { attempt, enqueue, type Handler, type Job } from "./queue.ts";
+import { attempt, cancel, enqueue, type Handler, type Job } from "./queue.ts";
 import { work, type WorkOptions } from "./worker.ts";
 
 const WORKER_PATH = join(import.meta.dirname, "_test_worker.ts");
 const HOUR_MS = 3_600_000;
+
+const POLICY = { leaseMs: HOUR_MS, retryMs: 1, maxAttempts: 5 };
 
 const range = (length: number) => [...Array(length).keys()];
 
@@ -24,7 +29,7 @@ const count: Handler = async (job) => (tx) => tx.increment(key("done", job.paylo
 describe("The job queue, on three nodes", function () {
   const { nodes, client, crash } = useCluster(this);
   const processes: ChildProcess[] = [];
-  const workers: Promise<void>[] = [];
+  const workers: Promise<unknown>[] = [];
   let stop: AbortController;
 
   const readJobs = async (prefix = "jobs/") => [...(await readAll<Job>(client(), prefix)).values()];
@@ -101,6 +106,121 @@ describe("The job queue, on three nodes", function () {
     expect(startTimes[0]).to.be.at.least(dueMs);
   });
 
+  it("keeps a payload exactly through claims, retries and death, whatever the handler does to it", async () => {
+    const property = fc.asyncProperty(oddJson, async (json) => {
+      const id = await client().transact((tx) => enqueue(tx, parseExactly(json)));
+      const payloads: string[] = [];
+      const spoil: Handler = async (job) => {
+        payloads.push(JSON.stringify(job.payload));
+        (job.payload as unknown[]).length = 0;
+        job.attempts = 0;
+        throw new Error("Half of \ud83d");
+      };
+
+      for (const outcome of ["failed", "failed", "dead"]) {
+        const [job] = await readJobs();
+        const policy = { ...POLICY, maxAttempts: 2 };
+        expect(await attempt(client(), job as Job, spoil, policy)).to.equal(outcome);
+      }
+
+      expect(payloads).to.deep.equal([json, json]);
+      const dead = await client().get<Uint8Array>(key("dead-jobs", id), { raw: true });
+      expect(JSON.stringify((parseExactly(dead) as Job).payload)).to.equal(json);
+    });
+    await fc.assert(property, FEW_RUNS);
+  });
+
+  it("takes any delay that gives an exact time, and names any other", async () => {
+    for (const delayMs of [1500.5, -1, -(2 ** 50), 2 ** 50]) {
+      const earliestMs = Date.now() + delayMs;
+      const id = await add(0, delayMs);
+      const job = (await readJobs()).find((job) => job.id === id);
+      expect(job?.dueMs).to.be.within(earliestMs, Date.now() + delayMs + 1);
+    }
+    for (const delayMs of [NaN, Infinity, 1e18, "5", new Date(0)]) {
+      await rejects(add(0, delayMs as number), (error: Error) =>
+        new RegExp(`delayMs.*${RegExp.escape(inspect(delayMs))}`).test(error.message),
+      );
+    }
+  });
+
+  it("refuses an option with which a worker would hang or lose its jobs, and names it", async () => {
+    const invalid = {
+      concurrency: [0, NaN],
+      leaseMs: [0, 1500.5, 2 ** 31, "30000"],
+      retryMs: [-1, Infinity],
+      maxAttempts: [0, NaN],
+      tickMs: [NaN, 2 ** 31],
+    };
+    for (const [name, values] of Object.entries(invalid)) {
+      for (const value of values) {
+        const working = work(client(), count, { [name]: value, signal: AbortSignal.abort() });
+        await rejects(working, { name: "RangeError", message: new RegExp(name) });
+      }
+    }
+  });
+
+  it("retries a job that has failed more than a thousand times", async () => {
+    const id = await add(0);
+    await client().patch(key("jobs", id), { attempts: 2_000 });
+    const [job] = await readJobs();
+    const policy = { ...POLICY, retryMs: 0, maxAttempts: Infinity };
+
+    await attempt(client(), job as Job, () => Promise.reject(new Error("Again")), policy);
+
+    expect((await readJobs())[0]?.dueMs).to.be.at.most(Date.now());
+  });
+
+  it("cancels only the job with the id, and says whether there was one", async () => {
+    const [id] = [await add(0), await add(1)];
+    const job = (await readJobs()).find((job) => job.id === id);
+    const cancelJob = () => client().transact((tx) => cancel(tx, id));
+
+    expect([await cancelJob(), await cancelJob()]).to.deep.equal([true, false]);
+
+    expect(await attempt(client(), job as Job, count, POLICY)).to.equal("skipped");
+    expect((await readJobs()).map(({ payload }) => payload)).to.deep.equal([1]);
+  });
+
+  it("discards the writes of a job that is cancelled while it runs, and reports that", async () => {
+    const errors: unknown[] = [];
+    const handle: Handler = async (job, signal) => {
+      await client().transact((tx) => cancel(tx, job.id));
+      return count(job, signal);
+    };
+    startWorker(handle, { onError: (error) => errors.push(error) });
+
+    const id = await add(0);
+    await waitUntil("the worker has reported", () => errors.length > 0);
+
+    expect(String(errors[0])).to.include(id);
+    await expectEachCompletedOnce(0);
+  });
+
+  it("does not claim a job by an outdated copy, whose lease has become a retry", async () => {
+    await add(0);
+    const [job] = await readJobs();
+    let leased: Job | undefined;
+    const fail: Handler = async (job) => {
+      leased = job;
+      throw new Error("Later");
+    };
+    await attempt(client(), job as Job, fail, { ...POLICY, leaseMs: 1, retryMs: HOUR_MS });
+
+    expect(await attempt(client(), leased as Job, count, POLICY)).to.equal("skipped");
+  });
+
+  it("runs a job again whose handler hangs beyond its lease", async () => {
+    const hang = Promise.withResolvers<void>();
+    const handle: Handler = (job, signal) =>
+      job.attempts === 1 ? hang.promise : count(job, signal);
+    startWorker(handle, { leaseMs: 300, maxAttempts: Infinity, onError: () => {} });
+
+    await add(0);
+
+    await expectEachCompletedOnce(1).finally(hang.resolve);
+  });
+
   it("uses the default for an option that is undefined", async () => {
     const unset: object = { leaseMs: undefined };
     startWorker(count, unset);
@@ -112,11 +232,10 @@ describe("The job queue, on three nodes", function () {
 
   it("completes a job whose handler returns something other than writes", async () => {
     const sendMail = () => Promise.resolve({ messageId: "1" });
-    const policy = { leaseMs: HOUR_MS, retryMs: 1, maxAttempts: 5 };
     await add(0);
     const [job] = await readJobs();
 
-    await attempt(client(), job as Job, sendMail as unknown as Handler, policy);
+    await attempt(client(), job as Job, sendMail as unknown as Handler, POLICY);
 
     expect(await readJobs()).to.deep.equal([]);
   });
@@ -182,7 +301,7 @@ describe("The job queue, on three nodes", function () {
         return (tx) => tx.increment(key("done", "late"));
       };
       const lateWorker = attempt(client(), job as Job, lateHandler, policy);
-      await lateWorker;
+      expect(await lateWorker).to.equal(ending === "success" ? "discarded" : "failed");
       await Promise.all(workers);
 
       expect(await readJobs()).to.deep.equal([]);
