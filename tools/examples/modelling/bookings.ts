@@ -1,12 +1,12 @@
 // Books a room unless another booking overlaps. A booking includes its start, but not its end.
 import { isDeepStrictEqual } from "node:util";
-import type { Client } from "@dnd/client";
 import { checkInteger, idText, key } from "./keys.ts";
+import type { Store } from "./tenants.ts";
 
 export type Booking = { id: string; room: string; startMs: number; endMs: number };
 
 /** Returns whether this very booking is stored, by this call or by an earlier one. */
-export async function book(dnd: Client, booking: Booking): Promise<boolean> {
+export async function book(dnd: Store, booking: Booking): Promise<boolean> {
   const { startMs, endMs } = booking;
   const room = idText(booking.room);
   checkInteger("startMs", startMs, 0);

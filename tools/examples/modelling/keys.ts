@@ -30,7 +30,12 @@ export function checkInteger(name: string, value: number, min: number, max = 2 *
   }
 }
 
-export async function readPage<T>(dnd: Client, prefix: string, size: number, start?: string) {
+export async function readPage<T>(
+  dnd: Pick<Client, "entries">,
+  prefix: string,
+  size: number,
+  start?: string,
+) {
   checkInteger("The page size", size, 1);
   const entries = dnd.entries<T>({ prefix, start, limit: size + 1, values: true, r: "quorum" });
   const items = await Array.fromAsync(entries);

@@ -1,9 +1,10 @@
 // Rewrites every user in the current shape, which also fills the indexes.
-import { type Client, DndError } from "@dnd/client";
+import { DndError } from "@dnd/client";
 import { readUserAt } from "./schema.ts";
+import type { Store } from "./tenants.ts";
 import { saveUser } from "./users.ts";
 
-export async function migrate(dnd: Client): Promise<void> {
+export async function migrate(dnd: Store): Promise<void> {
   const skipped: string[] = [];
   for await (const { key } of dnd.entries({ prefix: "users/", r: "quorum" })) {
     try {

@@ -1,12 +1,13 @@
 // Makes a transaction safe to call again after an unknown outcome, or a crash of its caller.
 import { hash } from "node:crypto";
-import type { Client, Transaction } from "@dnd/client";
+import type { Transaction } from "@dnd/client";
 import { idText, key } from "./keys.ts";
+import type { Store } from "./tenants.ts";
 
 export type Writes = (tx: Transaction) => unknown;
 
 /** Returns false, and writes nothing, if the request has already been applied. */
-export async function once(dnd: Client, requestId: string, writes: Writes, request = "") {
+export async function once(dnd: Store, requestId: string, writes: Writes, request = "") {
   if (requestId === "") {
     throw new RangeError("The request id must not be empty");
   }

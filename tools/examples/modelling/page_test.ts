@@ -7,11 +7,12 @@ import { promisify } from "node:util";
 import { Cluster, DEADLINE_MS, TEST_TIMEOUT_MS } from "@dnd/harness";
 import { expect } from "chai";
 
-const PACKAGES = join(import.meta.dirname, "../../../packages");
-const PAGE = readFileSync(join(PACKAGES, "docs/modelling_data.md"), "utf8");
+const REPOSITORY = join(import.meta.dirname, "../../..");
+const PAGE = readFileSync(join(REPOSITORY, "packages/docs/modelling_data.md"), "utf8");
+const SET_UP = /^```sh\n(.*?)^```$/ms.exec(PAGE)?.[1] ?? "";
 
 /** Each block starts with its file's name in a comment, in place of the file's header. */
-const BLOCKS = [...PAGE.matchAll(/^```\w*\n(.*?)\n(.*?)^```$/gms)].map(
+const BLOCKS = [...PAGE.matchAll(/^```typescript\n(.*?)\n(.*?)^```$/gms)].map(
   ([, comment = "", code = ""]) => ({ name: comment.replace("// ", ""), code }),
 );
 
@@ -30,24 +31,29 @@ describe("The page on modelling data", function () {
     }
   });
 
-  it("runs in a project that has only @dnd/client", async () => {
+  it("runs in a new project that is set up as the page says", async () => {
     await using cluster = new Cluster({ flags: ["--log-level=error"] });
     await cluster.start(1);
     const project = join(cluster.directory, "project");
-    mkdirSync(join(project, "node_modules/@dnd"), { recursive: true });
-    symlinkSync(join(PACKAGES, "client"), join(project, "node_modules/@dnd/client"));
-    writeFileSync(join(project, "package.json"), JSON.stringify({ type: "module" }));
+    mkdirSync(project);
+    symlinkSync(REPOSITORY, join(cluster.directory, "dnd"));
     for (const { name, code } of BLOCKS) {
       writeFileSync(join(project, name), code);
     }
 
-    const imports = BLOCKS.map(({ name }) => `--import=./${name}`);
-    const { stdout } = await promisify(execFile)(process.execPath, [...imports, "main.ts"], {
+    const imports = BLOCKS.map(({ name }) => `--import=./${name}`).join(" ");
+    const script = `{ npm init -y\n${SET_UP}} >&2; node ${imports} main.ts; node main.ts`;
+    const { stdout } = await promisify(execFile)("bash", ["-ec", script], {
       cwd: project,
-      env: { ...process.env, DND_URL: cluster.nodes[0]?.url },
+      env: {
+        PATH: process.env["PATH"],
+        HOME: cluster.directory,
+        DND_URL: cluster.nodes[0]?.url,
+        npm_config_offline: "true",
+      },
       timeout: DEADLINE_MS,
     });
 
-    expect(stdout).to.equal("Welcome, Jack\n");
+    expect(stdout).to.equal("Welcome, Jack\n".repeat(2));
   });
 });

@@ -5,9 +5,10 @@
 // fence: no clock decides whether a worker may commit.
 import { randomUUIDv7 } from "node:crypto";
 import { inspect } from "node:util";
-import type { Client, Transaction } from "@dnd/client";
+import type { Transaction } from "@dnd/client";
 import { key } from "./keys.ts";
 import type { Writes } from "./once.ts";
+import type { Store } from "./tenants.ts";
 
 export type Job = { id: string; payload: unknown; dueMs: number; attempts: number; error?: string };
 export type Handler = (job: Job, signal: AbortSignal) => Promise<Writes | void>;
@@ -38,7 +39,7 @@ export async function cancel(tx: Transaction, id: string): Promise<boolean> {
 
 /** Claims a job, runs it, and completes it or schedules a retry. */
 export async function attempt(
-  dnd: Client,
+  dnd: Store,
   job: Job,
   handle: Handler,
   policy: Policy,

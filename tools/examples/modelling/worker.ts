@@ -4,9 +4,9 @@
 // The copy may lag, which is safe because a claim checks that its job is unchanged. Only the watch
 // removes a job from the copy, so a claim that fails for any reason is tried again.
 import { setTimeout } from "node:timers/promises";
-import type { Client } from "@dnd/client";
 import { checkInteger } from "./keys.ts";
 import { attempt, type Handler, type Job, type Policy } from "./queue.ts";
+import type { Store } from "./tenants.ts";
 
 export interface WorkOptions extends Partial<Policy> {
   signal: AbortSignal;
@@ -21,7 +21,7 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 /** Ends early if the signal aborts. */
 const sleep = (ms: number, signal: AbortSignal) => setTimeout(ms, 0, { signal }).catch(() => 0);
 
-export async function work(dnd: Client, handle: Handler, options: WorkOptions): Promise<void> {
+export async function work(dnd: Store, handle: Handler, options: WorkOptions): Promise<void> {
   const { signal, concurrency = 16, tickMs = 250, onError = console.error } = options;
   const { leaseMs = 30_000, retryMs = 1_000, maxAttempts = 5 } = options;
   checkInteger("concurrency", concurrency, 1, Infinity);
