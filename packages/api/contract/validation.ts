@@ -61,6 +61,7 @@ export function testValidation(): void {
       () => dnd.patch(key, '\ufeff{"b": 1,}'),
       () => runAlone({ op: "patch", key, value: JSON.stringify({ b: 1 }) }),
       () => dnd.watch({ key: "" }).next(),
+      () => dnd.watch({ prefix: "users/", key: "7" }).next(),
       () => dnd.lock(key, { timeoutMs: 5 } as never),
       () => dnd.list("prefix/" as never),
       () => dnd.entries({ cursor: "" } as never).next(),

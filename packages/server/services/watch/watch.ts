@@ -41,6 +41,12 @@ export async function* watchEvents(
   if (options.key === "") {
     throw invalidArgument('Cannot watch the key "": to watch all keys, leave out the option key');
   }
+  if (options.key?.startsWith(options.prefix ?? "") === false) {
+    const [key, prefix] = [options.key, options.prefix].map((text) => JSON.stringify(text));
+    throw invalidArgument(
+      `Cannot watch the key ${key} within the prefix ${prefix}: pass only the whole key`,
+    );
+  }
   // Embedded watchers may share one options object, but each needs its own identity.
   const holder: EventHolder = { ...options };
   /** For each key, the newer, whole version that was delivered before its own event arrived. */
