@@ -9,11 +9,11 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: "^26.15"
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.27"
           cache: false
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
           python-version: "3.15"
       # The runner already has Chrome and jq.

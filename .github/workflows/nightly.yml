@@ -13,11 +13,11 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: "^26.15"
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.27"
           cache: false
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
           python-version: "3.15"
       # As root, the script installs the optional tools, and can inject disk and network faults.
@@ -50,11 +50,11 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: "^26.15"
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.27"
           cache: false
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
           python-version: "3.15"
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq iproute2 nftables protobuf-compiler
