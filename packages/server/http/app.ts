@@ -18,7 +18,7 @@ import { respondWithError } from "./middleware/errors.ts";
 import { checkHost, checkRequestTarget } from "./middleware/host.ts";
 import { identifyRequest, recordRequest } from "./middleware/observability.ts";
 import { openApiRoute } from "./openapi.ts";
-import type { Middleware, RequestContext, RequestState } from "./request_context.ts";
+import type { Http1Context, Middleware, RequestContext, RequestState } from "./request_context.ts";
 import type { Route } from "./route.ts";
 import { clusterRoutes } from "./routes/admin/cluster.ts";
 import { grantsRoute } from "./routes/admin/grants.ts";
@@ -35,11 +35,11 @@ import { transactionRoute } from "./routes/transaction.ts";
 import { watchRoute } from "./routes/watch/watch.ts";
 
 /** Creates a Koa app that serves the API and nothing else. */
-export function createApp(api: ApiContext): Koa<RequestState> {
+export function createApp(api: ApiContext): Koa<RequestState, Http1Context> {
   const { logger } = api.core;
   const { keyRoutes, otherRoutes } = createRoutes(api);
   const routes = [...keyRoutes, ...otherRoutes];
-  const app = new Koa<RequestState>();
+  const app = new Koa<RequestState, Http1Context>();
 
   app.use((ctx, next) =>
     handleRequest(api, ctx as RequestContext, () => peekRoute(routes, ctx), next),
@@ -49,7 +49,7 @@ export function createApp(api: ApiContext): Koa<RequestState> {
   // key, so those routes get a small router of their own.
   app.use(createRouter(api, keyRoutes).routes());
   app.use(createRouter(api, otherRoutes).routes());
-  app.use(rejectUnmatched);
+  app.use((ctx) => rejectUnmatched(ctx as RequestContext));
 
   // Errors from routes never get here. What remains is socket errors, such as a client hanging up.
   app.on("error", (error: Error) => logger.debug({ err: error }, "HTTP connection error"));
@@ -156,7 +156,7 @@ function createRouter(
   api: ApiContext,
   routes: readonly Route[],
   { isMounted = false } = {},
-): Router<RequestState> {
+): Router<RequestState, Http1Context> {
   const { settings } = api.core;
   const checkHostOf = checkHost(settings);
   const checkBrowser = (ctx: RequestContext) => {
@@ -167,7 +167,7 @@ function createRouter(
     isMounted ? (ctx) => handleRequest(api, ctx, () => route, serve) : serve;
 
   // By default, the router would treat `/KV/a` as `/kv/a`, and `/kv/` (an empty key) as `/kv`.
-  const router = new Router<RequestState>({ sensitive: true, strict: true });
+  const router = new Router<RequestState, Http1Context>({ sensitive: true, strict: true });
 
   for (const route of routes) {
     const serveRoute = (ctx: RequestContext) => {

@@ -11,7 +11,7 @@ import { AccessControl } from "./middleware/auth.ts";
 import { rawProblemResponse } from "./problem.ts";
 import { HttpServer } from "./server.ts";
 
-/** Middleware for Koa's `app.use()`, declared here so that users do not need `@types/koa`. */
+/** Middleware for Koa's `app.use()`, declared here so that it fits every version of Koa. */
 export type KoaMiddleware = (ctx: object, next: () => Promise<unknown>) => Promise<unknown>;
 
 /**

@@ -1,3 +1,4 @@
+import type { IncomingMessage, ServerResponse } from "node:http";
 import type { RouterContext, RouterMiddleware } from "@koa/router";
 import type { Grants, Role } from "../access/grants.ts";
 import type { Trace } from "../core/activity/trace.ts";
@@ -28,5 +29,11 @@ export interface RequestState {
   hasFailed?: boolean;
 }
 
-export type RequestContext = RouterContext<RequestState>;
-export type Middleware = RouterMiddleware<RequestState>;
+/** Koa's types also allow for HTTP/2, which the API does not serve. */
+export interface Http1Context {
+  req: IncomingMessage;
+  res: ServerResponse;
+}
+
+export type RequestContext = RouterContext<RequestState, Http1Context>;
+export type Middleware = RouterMiddleware<RequestState, Http1Context>;

@@ -20,8 +20,12 @@ interface SessionContext {
   session: { user?: string; regenerate?(): Promise<void>; save?(): void } | null;
 }
 
-describe("koaStore() with Koa 3 and koa-session 7", () => {
+describe("koaStore() with Koa 4 and koa-session 7", () => {
   testKoaStore(() => ({ Koa, createSession }));
+});
+
+describe("koaStore() with Koa 3 and koa-session 7", () => {
+  testKoaStore(() => ({ Koa: requireOtherHost("koa-3"), createSession }));
 });
 
 describe("koaStore() with Koa 2 and koa-session 6", () => {

@@ -92,7 +92,8 @@ export class ResourceLimits {
     }
 
     this.#metrics.rejections.inc({ reason: "overloaded" });
-    ctx.res.setHeader("Retry-After", "1").setHeader("Content-Type", PROBLEM_CONTENT_TYPE);
+    ctx.res.setHeader("Retry-After", "1");
+    ctx.res.setHeader("Content-Type", PROBLEM_CONTENT_TYPE);
     ctx.status = 429;
     ctx.body = ctx.method === "GET" ? REFUSED_READ : REFUSED_WRITE;
     return true;
@@ -105,8 +106,10 @@ export class ResourceLimits {
     ctx.state.routePath = route.path;
     const head = parseHead(route, ctx);
     const query = head.query as BatchOptions & { timeout?: number; attempt?: number };
+    // A chunked body declares no length, and may be large.
+    const declaredBytes = ctx.request.length ?? Infinity;
     const isSmallBatch =
-      (op === "batch" || op === "transaction") && ctx.request.length <= LARGE_REQUEST_BYTES;
+      (op === "batch" || op === "transaction") && declaredBytes <= LARGE_REQUEST_BYTES;
     const lease = this.budget.lease(isSmallBatch ? SMALL_BATCH_LEASE_BYTES : undefined);
 
     const { arrivedAt } = ctx.state;
@@ -132,7 +135,8 @@ export class ResourceLimits {
           // An error can be a degraded answer too, such as that a key is absent.
           if (request.isDegraded) {
             // A cache would keep the mark after the outage, because a 304 removes no header.
-            ctx.res.setHeader(DEGRADED_HEADER, "true").setHeader("Cache-Control", "no-store");
+            ctx.res.setHeader(DEGRADED_HEADER, "true");
+            ctx.res.setHeader("Cache-Control", "no-store");
           }
           if (request.isContended) {
             ctx.res.setHeader(CONTENDED_HEADER, "true");
