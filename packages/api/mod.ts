@@ -198,7 +198,7 @@ export { decodeText } from "./value/text.ts";
 
 // The formats of the HTTP API.
 export { type BytesAsText, bytesToText, textToBytes } from "./wire/bytes_as_text.ts";
-export { formatDuration, parseDuration } from "./wire/duration.ts";
+export { DURATION_PATTERN, formatDuration, parseDuration } from "./wire/duration.ts";
 export {
   type ExportFailure,
   type ExportLine,

@@ -67,7 +67,9 @@ const bindAddress = z
 const weightError = { error: "expected a number from 0.01 to 100" };
 const weight = z.number(weightError).min(0.01, weightError).max(100, weightError);
 
-const durationError = { error: "expected a duration such as 30s, 10m or 2h, or off" };
+const durationError = {
+  error: "expected a duration up to 99999d, such as 30s, 10m or 1h30m, or off",
+};
 const durationOrOff = z
   .string(durationError)
   .refine((text) => text === "off" || parseDuration(text) !== undefined, durationError);

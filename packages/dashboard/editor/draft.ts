@@ -108,7 +108,7 @@ export function contentOf(draft: Draft): Content | undefined {
 /** Says why the changes to `original` cannot be stored as they were entered, if that is so. */
 export function findProblem(draft: Draft, original: Draft): string | undefined {
   if (expiryOf(draft) === undefined) {
-    return `Invalid TTL "${draft.ttl}": enter a duration such as 90s, 15m, 2h or 7d, or "never".`;
+    return `Invalid TTL "${draft.ttl}": enter a duration such as 90s, 15m, 1h30m or 7d, or "never".`;
   }
 
   const text = textOf(draft);

@@ -119,7 +119,9 @@ function createDegradedWarner({ json }: ClientFlags): (answer: DegradedAnswer) =
 export function parseDurationFlag(text: string): number {
   const durationMs = parseDuration(text);
   if (durationMs === undefined) {
-    throw new InvalidArgumentError("Expected a positive duration, such as 90, 500ms, 15m or 7d.");
+    throw new InvalidArgumentError(
+      "Expected a positive duration up to 99999d, such as 90, 500ms, 15m, 1h30m or 7d.",
+    );
   }
   return durationMs;
 }

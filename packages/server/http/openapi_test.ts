@@ -39,7 +39,7 @@ interface RequestChanges {
 /** Valid and invalid values, all of which are tried for every parameter. */
 const PARAMETER_SAMPLES = Object.values({
   numbers: ["0", "1", "007", "300", "1000", "1001", "1e2", "-1", "1.5"],
-  durations: ["15m", "1.5h", "0s", "9m ", "99999d", "100000d", "soon"],
+  durations: ["15m", "1h30m", "30m1h", "1.5h", "0s", "9m ", "99999d", "100000d", "soon"],
   keywords: ["true", "TRUE", "all", "many"],
   etags: ["*", '"a"', '"a", "b"', 'W/"a"', '"a'],
   other: ["", " ", "a/b", "a%b", "é", "YQ", "YQ=="],

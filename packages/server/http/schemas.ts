@@ -3,6 +3,7 @@
 // `z.toZod<T>()` makes the compiler check that a schema matches the client's type `T` exactly.
 import {
   DEGRADED_HEADER,
+  DURATION_PATTERN,
   LEVEL_NAMES,
   type DndErrorCode,
   type Issue,
@@ -17,10 +18,8 @@ import { z } from "zod";
 /** A decimal without leading zeros, and with no more digits than a safe integer can have. */
 const INTEGER_PATTERN = /^(0|[1-9]\d{0,15})$/;
 
-/** A positive number with a unit (default: seconds). The digit limits allow about 300 years. */
-const DURATION_PATTERN =
-  /^([1-9]\d{0,9}s?|[1-9]\d{0,11}ms|[1-9]\d{0,7}m|[1-9]\d{0,5}h|[1-9]\d{0,4}d)$/;
-const DURATION_ERROR = "expected a positive duration up to 99999d, such as 90, 500ms, 15m or 7d";
+const DURATION_ERROR =
+  "expected a positive duration up to 99999d, such as 90, 500ms, 15m, 1h30m or 7d";
 const MAX_TTL_SECONDS = 9_999_999_999;
 
 /** `*`, or a comma-separated list of entity tags that may have gaps (RFC 9110, section 5.6.1.2). */
@@ -70,7 +69,9 @@ export const consistencyLevel = z.union([consistencyName, integerParam(1, 255)],
 /** `ttl` in a query, parsed to milliseconds. */
 export const ttlParam = durationMs
   .optional()
-  .describe("Time to live, in ms, s (the default unit), m, h or d. Default: no expiry");
+  .describe(
+    "Time to live, in ms, s (the default unit), m, h or d, or several as in 1h30m. Default: no expiry",
+  );
 
 /** `ttl` in a JSON body, parsed to milliseconds. */
 export const ttlField = z

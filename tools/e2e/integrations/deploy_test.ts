@@ -6,6 +6,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
+import { DURATION_PATTERN } from "@dnd/api";
 import { readDocs } from "@dnd/docs";
 import { eventually, TEST_TIMEOUT_MS, waitUntilSettled } from "@dnd/harness";
 import { createNode, type DndNode } from "@dnd/server";
@@ -326,6 +327,17 @@ describe("The Helm chart", () => {
     for (const value of ["replicas=5", "replicaCount=0", "backup.keep=0", "replaceAfter=soon"]) {
       expect(lint(value).stdout, value).to.include("values don't meet the specifications");
     }
+  });
+});
+
+describe("The schema of the Helm chart", () => {
+  it("takes the same durations as a node", async () => {
+    const schema = await readFile(join(DEPLOY_DIRECTORY, "helm/dnd/values.schema.json"), "utf8");
+
+    expect(JSON.parse(schema)).to.have.nested.property(
+      "properties.replaceAfter.pattern",
+      `^off$|${DURATION_PATTERN.source}`,
+    );
   });
 });
 

@@ -69,7 +69,7 @@ export function register(program: Command): void {
     .description("store a value under a key; the value - is standard input")
     .option("--file <file>", "read the value from a file")
     .option("--type <type>", "media type (default: detect JSON, text or binary)")
-    .option("--ttl <duration>", "time to live, such as 90, 15m, 2h or 7d", parseDurationFlag)
+    .option("--ttl <duration>", "time to live, such as 90, 15m, 1h30m or 7d", parseDurationFlag)
     .addOption(consistencyOption())
     .addHelpText("after", `\nExample: dnd put user/1 '{"name": "Jack"}' --ttl 1h`)
     .action(put);

@@ -97,7 +97,7 @@ describe("key-value commands", () => {
   it("touch sets and removes the time to live of an existing key", async () => {
     await api.node.put("session", 1);
 
-    await dnd("touch", "session", "--ttl", "1h");
+    await dnd("touch", "session", "--ttl", "1h30m");
     expect(await api.node.entry("session")).to.have.property("expiresAt");
     await dnd("touch", "session");
     expect(await api.node.entry("session")).not.to.have.property("expiresAt");

@@ -265,6 +265,13 @@ describe("/kv/{key}", () => {
       });
     }
 
+    it("takes a TTL in several units", async () => {
+      await api.request("PUT /kv/a?ttl=1h30m", { body: "1" });
+
+      const { modifiedAt = 0, expiresAt = 0 } = (await api.node.entry("a")) ?? {};
+      expect(expiresAt - modifiedAt).to.be.closeTo(5_400_000, 10_000);
+    });
+
     it("rejects a read with an unknown consistency level", async () => {
       const response = await api.request("GET /kv/a?r=many");
 
