@@ -221,6 +221,7 @@ export {
 } from "./wire/messages.ts";
 export { type ImportSource, readImportLines } from "./wire/import_source.ts";
 export { splitLines } from "./wire/split_lines.ts";
+export { versionAt, versionTime } from "./wire/version_time.ts";
 export type {
   Changed,
   ChangeFunction,

@@ -23,6 +23,7 @@ import {
   type PutOptions,
   type ReadOptions,
   type UpdateResult,
+  versionAt,
   type WireOperation,
   type WireResult,
   writeEtag,
@@ -33,7 +34,6 @@ import {
   decodeUpdateResponse,
   decodeUpdateResult,
   parseWriteHeaders,
-  versionAt,
   type WireWriteResult,
 } from "./decode.ts";
 import { encodeOperation, formatTtl } from "./encode.ts";

@@ -4,6 +4,7 @@ import {
   CLIENT_HEADER,
   type DndErrorCode,
   kindOf,
+  versionAt,
   type WireOperation,
   type WireResult,
 } from "@dnd/api";
@@ -11,7 +12,6 @@ import { setTimerSource, sleep } from "@dnd/async";
 import { type Clock, install } from "@sinonjs/fake-timers";
 import { createScriptedClient } from "../../_test_utils.ts";
 import type { Client, ClientOptions } from "../../create_client.ts";
-import { versionAt } from "../decode.ts";
 import type { FetchResponse } from "../runtime/http_client.ts";
 
 /** The cluster's time when the virtual clock, and so the client's wall clock, shows 0. */
