@@ -45,10 +45,13 @@ export function ChangeFeedView(props: {
   );
 }
 
-function Row({ time, change }: FeedRow): JSX.Element {
+function Row({ time, isUpperBound, change }: FeedRow): JSX.Element {
   return (
     <tr>
-      <td class="muted">{formatTime(time)}</td>
+      <td class="muted">
+        {isUpperBound && "by "}
+        {formatTime(time)}
+      </td>
       {change === undefined ? (
         <td class="warning" colSpan={COLUMNS.length - 1}>
           Changes before this may have been missed.

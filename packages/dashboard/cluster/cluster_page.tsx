@@ -2,6 +2,7 @@ import type { Client, ClusterInfo } from "@dnd/client";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { UnsavedDrafts } from "../editor/unsaved_drafts.tsx";
+import { nodeNow } from "../shared/node_clock.ts";
 import { Panel } from "../shared/panel.tsx";
 import { type Freshness, POLL_INTERVAL_MS, usePolling } from "../shared/polling.ts";
 import type { ViewRoute } from "../shared/route.ts";
@@ -35,10 +36,7 @@ export function ClusterPage(props: ClusterPageProps): JSX.Element {
   const ring = usePolling((signal) => client.ring({ signal }), [client], { intervalMs });
   const history = usePolling((signal) => client.history({ signal }), [client], { intervalMs });
 
-  // The node's clock may differ from the browser's.
-  const offsetMs = history.value ? Date.parse(history.value.time) - (history.receivedAt ?? 0) : 0;
-  const now = Date.now() + offsetMs;
-
+  const now = nodeNow();
   const ringSources = [ring, connection];
   const historySources = [history, connection];
   const memberProps = {

@@ -1,6 +1,7 @@
 import type { ClusterInfo, Member, Ring } from "@dnd/client";
 import { Fragment, type JSX } from "preact";
 import { Advice } from "../shared/advice.tsx";
+import { toNodeTime } from "../shared/node_clock.ts";
 import { describeStaleness, useStaleSource } from "../shared/panel.tsx";
 import type { Freshness, Polled } from "../shared/polling.ts";
 import { describeLostConnection, summarize, type Summary } from "./summary/summary.ts";
@@ -24,7 +25,7 @@ export function SummaryBanner({ cluster, connection, ring, now }: SummaryBannerP
 
   let summary: Summary;
   if (isDisconnected) {
-    summary = describeLostConnection(cluster, connection.receivedAt ?? now);
+    summary = describeLostConnection(cluster, toNodeTime(connection.receivedAt ?? Date.now()));
   } else if (stale !== undefined) {
     summary = describeUnknownHealth(stale);
   } else if (ring.value !== undefined) {

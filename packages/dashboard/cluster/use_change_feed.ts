@@ -1,6 +1,8 @@
+import { versionTime } from "@dnd/api";
 import type { Change, Fetch } from "@dnd/client";
 import { useRef, useState } from "preact/hooks";
 import { connect } from "../shared/access.ts";
+import { nodeNow } from "../shared/node_clock.ts";
 import { delay, type Freshness, useWhileVisible } from "../shared/polling.ts";
 
 const MAX_ROWS = 8;
@@ -9,7 +11,10 @@ const RENDER_INTERVAL_MS = 250;
 const RETRY_DELAY_MS = 1000;
 
 export interface FeedRow {
+  /** When the change has happened, by the cluster's clocks. It may have arrived much later. */
   time: number;
+  /** Set if the change is only known to have happened by `time`. */
+  isUpperBound?: boolean;
   /** Undefined for the end of a gap, during which the feed may have missed changes. */
   change: Extract<Change, { key: string }> | undefined;
 }
@@ -18,7 +23,7 @@ export interface FeedRow {
 export interface Feed extends Freshness {
   /** Newest first. */
   rows: readonly FeedRow[];
-  /** When the first watch was connected. */
+  /** When the first watch was connected, by the node's clock. */
   startedAt?: number;
 }
 
@@ -34,8 +39,8 @@ export function useChangeFeed(): Feed {
   function addRow(change: FeedRow["change"]): void {
     const { rows } = feed.current;
     const extendsGap = change === undefined && rows[0]?.change === undefined;
-    const time = change?.type === "put" ? change.modifiedAt : Date.now();
-    update({ rows: [{ time, change }, ...rows.slice(extendsGap ? 1 : 0)].slice(0, MAX_ROWS) });
+    const row = { change, ...timeOf(change, rows) };
+    update({ rows: [row, ...rows.slice(extendsGap ? 1 : 0)].slice(0, MAX_ROWS) });
   }
 
   function interrupt(error?: Error): void {
@@ -63,10 +68,9 @@ export function useChangeFeed(): Feed {
       if (staleAt !== undefined && !new Headers(init.headers).has("last-event-id")) {
         addRow(undefined);
       }
-      const now = Date.now();
       update({
-        startedAt: startedAt ?? now,
-        receivedAt: now,
+        startedAt: startedAt ?? nodeNow(),
+        receivedAt: Date.now(),
         staleAt: undefined,
         error: undefined,
       });
@@ -101,4 +105,22 @@ export function useChangeFeed(): Feed {
   });
 
   return rendered;
+}
+
+function timeOf(change: FeedRow["change"], rows: readonly FeedRow[]): Omit<FeedRow, "change"> {
+  if (change === undefined) {
+    return { time: nodeNow() };
+  }
+  if (change.type !== "expire") {
+    return { time: versionTime(change.version) };
+  }
+
+  // An expiry has the version of its value, so only the put of that value tells its time.
+  const put = rows
+    .map((row) => row.change)
+    .filter((earlier) => earlier?.type === "put")
+    .find(({ key, version }) => key === change.key && version === change.version);
+  return put?.expiresAt === undefined
+    ? { time: nodeNow(), isUpperBound: true }
+    : { time: put.expiresAt };
 }

@@ -1,5 +1,5 @@
 // One write of the editor: how it is sent, and how its outcome is learned.
-import { DndError, hasCode, type Preconditions, type WriteOutcome } from "@dnd/api";
+import { DndError, hasCode, type Preconditions, versionTime, type WriteOutcome } from "@dnd/api";
 import type { Client, ReadOptions, WriteResult } from "@dnd/client";
 import type { Content, Expiry, RawItem } from "./draft.ts";
 
@@ -24,7 +24,7 @@ type Put = Extract<Write, { op: "put" }>;
 type ValueResult = WriteResult & { expiresAt?: number };
 
 export type WriteReport =
-  /** `item` is the key after the write. Its times are estimates until the key is read again. */
+  /** `item` is the key after the write. Its expiry time is an estimate until the next read. */
   | { type: "stored"; item: RawItem | undefined; isDegraded: boolean }
   /** The precondition did not hold, and `item` is the key as it was read then. */
   | { type: "conflict"; item: RawItem | undefined }
@@ -130,7 +130,7 @@ async function send(client: Client, write: Write): Promise<WriteReport> {
     : client.put(key, value, { ...condition, contentType, ttlMs }));
 
   const { version, degraded } = result;
-  const modifiedAt = Date.now();
+  const modifiedAt = Math.floor(versionTime(version));
   const expiresAt = ttlMs === undefined ? result.expiresAt : modifiedAt + ttlMs;
   const item = { key, version, value, contentType, size: value.length, modifiedAt, expiresAt };
   return { type: "stored", item, isDegraded: degraded === true };

@@ -1,6 +1,7 @@
 // The token of this tab, the clients that use it, and what it allows.
 import { DndError, type WireGrants } from "@dnd/api";
 import { type Client, createClient, type Fetch } from "@dnd/client";
+import { observeNodeClock } from "./node_clock.ts";
 
 /** The token is kept in session storage, so closing the tab signs the user out. */
 const TOKEN_STORAGE_KEY = "dnd-token";
@@ -44,16 +45,23 @@ export function connect(fetch?: Fetch): Client {
   });
 }
 
-/** @throws {DndError} `unauthorized` if the node needs another token */
+/**
+ * Every token may ask this, and every page does so first and then regularly. It therefore also
+ * reads the node's clock.
+ *
+ * @throws {DndError} `unauthorized` if the node needs another token
+ */
 export async function fetchGrants(token: string | undefined): Promise<WireGrants> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const headers = new Headers(token === undefined ? {} : { authorization: `Bearer ${token}` });
+  const sentAt = Date.now();
   const response = await fetch(`${API_URL}grants`, { headers, signal, redirect: "error" }).catch(
     (cause: unknown) => {
       throw new DndError("unreachable", `${API_URL} is unreachable`, { cause });
     },
   );
   if (response.ok) {
+    observeNodeClock(response, sentAt);
     return (await response.json()) as WireGrants;
   }
 

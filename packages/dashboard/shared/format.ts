@@ -1,5 +1,6 @@
 import { filesize } from "filesize";
 import ms from "ms";
+import { nodeNow } from "./node_clock.ts";
 
 const MAX_LISTED_NAMES = 4;
 const JUST_NOW_MS = 5000;
@@ -76,7 +77,7 @@ export function describeTtl(ttlMs: number): string {
 
 /** Formats the time since a timestamp: `just now`, `5 minutes ago`. */
 export function formatAge(timestampMs: number): string {
-  const ageMs = Date.now() - timestampMs;
+  const ageMs = nodeNow() - timestampMs;
   return ageMs < JUST_NOW_MS ? "just now" : `${describeDuration(ageMs)} ago`;
 }
 
@@ -88,6 +89,6 @@ export function formatTime(timestampMs: number): string {
 /** Formats a local date and time, omitting the date if it is today. */
 export function formatDateTime(timestampMs: number): string {
   const date = new Date(timestampMs);
-  const isToday = date.toDateString() === new Date().toDateString();
+  const isToday = date.toDateString() === new Date(nodeNow()).toDateString();
   return isToday ? formatTime(timestampMs) : date.toLocaleString("en-GB");
 }
