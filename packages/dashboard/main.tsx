@@ -15,6 +15,7 @@ import {
   storeToken,
   TIMEOUT_MS,
 } from "./shared/access.ts";
+import { rescueLostFocus } from "./shared/focus.ts";
 import { assignColors } from "./shared/member_colors.ts";
 import { type Polled, usePolling } from "./shared/polling.ts";
 import { currentRoute, replaceRoute, type ViewRoute, useRoute } from "./shared/route.ts";
@@ -177,4 +178,5 @@ async function fetchCluster(client: Client): Promise<ClusterInfo> {
 }
 
 guardDoubleClicks();
+rescueLostFocus();
 render(<App />, document.body);

@@ -1,6 +1,6 @@
 // The buttons of the editor, its questions, and its account of the last write.
 import type { ComponentChildren, JSX } from "preact";
-import { useEffect, useRef } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import { describeTtl, formatBytes, formatDateTime } from "../shared/format.ts";
 import { findProblem, type RawItem, typeOf } from "./draft.ts";
 import { toEditableText } from "./editable_text.ts";
@@ -44,6 +44,7 @@ export function EditorActions(props: EditorActionsProps): JSX.Element {
     <Feedback state={state}>
       <div class="row actions">
         <button
+          name="save"
           class="primary"
           disabled={state.phase !== "editing" || !canSave(session) || refusal !== undefined}
           onClick={() => dispatch({ type: "save" })}
@@ -89,7 +90,7 @@ export function Feedback(props: { state: OpenState; children: ComponentChildren 
   }, [concern, result]);
 
   return (
-    <div class="feedback" ref={element}>
+    <div class="feedback" ref={element} tabIndex={-1}>
       {children}
     </div>
   );
@@ -156,9 +157,35 @@ function Question(props: {
   const { state, dispatch } = props;
   const { session, action, concern } = state;
   const { message, label } = wordQuestion(state);
+  const element = useRef<HTMLDivElement>(null);
+
+  // The question itself takes the focus, because a repeated Enter would press any of its buttons.
+  // If it comes while the user is typing, it leaves the focus in the field.
+  useLayoutEffect(() => {
+    if (!document.activeElement?.matches("input, textarea")) {
+      element.current?.focus({ preventScroll: true });
+    }
+  }, []);
+
+  function cancelOnEscape({ key, isComposing }: KeyboardEvent): void {
+    if (key !== "Escape" || isComposing) {
+      return;
+    }
+    if (element.current?.contains(document.activeElement)) {
+      // Return to the button that has raised the question, once a render has enabled it again.
+      const opener = document.querySelector<HTMLElement>(`button[name=${action}]`);
+      requestAnimationFrame(() => opener?.focus());
+    }
+    dispatch({ type: "cancel" });
+  }
+
+  useLayoutEffect(() => {
+    addEventListener("keydown", cancelOnEscape);
+    return () => removeEventListener("keydown", cancelOnEscape);
+  });
 
   return (
-    <div class="confirmation" role="alert">
+    <div class="confirmation" role="alert" ref={element} tabIndex={-1}>
       <p>{message}</p>
       <div class="row">
         <button

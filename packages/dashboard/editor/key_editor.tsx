@@ -87,6 +87,7 @@ function Body(props: {
           refusal={canWrite ? undefined : "This token cannot write the key."}
         >
           <button
+            name="delete"
             class="danger align-end"
             disabled={state.phase !== "editing" || latest === undefined || !canWrite}
             onClick={() => dispatch({ type: "delete" })}
