@@ -1,5 +1,8 @@
 // The full-text search of the manual. A reader rarely types the words of a heading, so a section
 // need not have every word of the query. It ranks higher the more it has, and the rarer they are.
+//
+// That cannot find a name such as `dnd status` or `not-found`, whose words are among the most
+// common of the manual. Names are therefore looked up, and their definitions come first.
 import MiniSearch from "minisearch";
 import { stemmer } from "stemmer";
 
@@ -16,8 +19,9 @@ const REFERENCE_HREF = /^(api\/|reference\.md)/;
 /** A shorter word is too similar to others to be taken for their misspelling. */
 const MIN_FUZZY_LENGTH = 6;
 
+/** These tell no section from another. That includes `dnd`, with which every alert begins. */
 const STOP_WORDS = new Set(
-  `a an and are be can do does for from how i if in is it me my of on or should that the this to
+  `a an and are be can dnd do does for from how i if in is it me my of on or should that the this to
   we what when where which why will with you`.split(/\s+/),
 );
 
@@ -31,8 +35,22 @@ const REWORDINGS: [RegExp, string][] = [
   [/\b(is down|died|crashed)\b/g, "$& dead"],
 ];
 
-/** Captures the receiver and the name of `dnd.get("key")`, `dnd.get`, `get()` or `get`. */
-const CALL_PATTERN = /^(?:(\w*)\.)?(\w+)\s*(?:[<(].*)?$/;
+/** Captures the receiver and the name in the heading of a method, such as `dnd.get()`. */
+const METHOD_HEADING = /^(\w*)\.?\b(\w+)\(\)$/;
+
+/** Captures the path in the heading of a route, up to its parameter: `GET /kv/{key}`. */
+const ROUTE_HEADING = /^[A-Z]+ (\/[^{]+)/;
+
+/** The heading of a command, an alert or a type: `dnd status`, `DndNodeDead`, `WriteResult`. */
+const NAME_HEADING = /^(dnd .+|([A-Z][a-z]+){2,})$/;
+
+/** The sections that define many names in a table, and the form of those names. */
+const NAME_PATTERN_BY_HREF: Record<string, RegExp> = {
+  "reference.md#options": /--[\w-]+/g,
+  "reference.md#commands": /--[\w-]+/g,
+  "reference.md#errors": /\w+(-\w+)+/g,
+  "reference.md#metrics": /dnd_\w+/g,
+};
 
 /** One section of a page. The file `search.json` is an array of these. */
 export interface SearchEntry {
@@ -43,7 +61,13 @@ export interface SearchEntry {
   text: string;
 }
 
-/** Returns the sections that match a query: the methods that it names, and then the best others. */
+interface Name {
+  pattern: RegExp;
+  /** The section that defines the name. */
+  entry: SearchEntry;
+}
+
+/** Returns the sections that match a query: those that it names, and then the best others. */
 export type Search = (query: string) => SearchEntry[];
 
 export function createSearch(entries: readonly SearchEntry[]): Search {
@@ -56,13 +80,16 @@ export function createSearch(entries: readonly SearchEntry[]): Search {
     processTerm: (word) => [...new Set([word, stemmer(word)])],
   });
   index.addAll(entries);
+  const names = entries.flatMap((entry) =>
+    namesOf(entry).map((name) => ({ pattern: toPattern(name), entry })),
+  );
 
   return (query) => {
     const results = index.search(query, {
       tokenize: toQueryWords,
       processTerm: stemmer,
       boost: FIELD_BOOSTS,
-      prefix: (term) => term.length > 2,
+      prefix: (term) => term.length > 2 && !STOP_WORDS.has(term),
       fuzzy: (term) => term.length >= MIN_FUZZY_LENGTH && 1,
     });
 
@@ -74,24 +101,61 @@ export function createSearch(entries: readonly SearchEntry[]): Search {
       .sort((a, b) => b.score - a.score)
       .map(({ entry }) => entry);
 
-    return [...new Set([...methodsNamedBy(query, entries), ...ranked])].slice(0, MAX_RESULTS);
+    return [...new Set([...sectionsNamedBy(query, names), ...ranked])].slice(0, MAX_RESULTS);
   };
 }
 
-/**
- * Returns the sections whose heading is the method in the query. Ranking cannot find them, because
- * names such as `get` are among the most common words of the manual.
- */
-function methodsNamedBy(query: string, entries: readonly SearchEntry[]): SearchEntry[] {
-  const [, receiver, name] = CALL_PATTERN.exec(query.trim().toLowerCase()) ?? [];
-  if (name === undefined) {
-    return [];
+/** Returns the sections that define the names in a query, the earliest and longest name first. */
+function sectionsNamedBy(query: string, names: readonly Name[]): SearchEntry[] {
+  const text = normalizeNames(query.toLowerCase());
+
+  return names
+    .flatMap(({ pattern, entry }) => {
+      const match = pattern.exec(text);
+      return match === null ? [] : { entry, start: match.index, length: match[0].length };
+    })
+    .sort((a, b) => a.start - b.start || b.length - a.length)
+    .map(({ entry }) => entry);
+}
+
+/** Writes `get()` and a lone `get` as `.get`, and adds the flag that a variable stands for. */
+function normalizeNames(query: string): string {
+  const text = query
+    .replace(/(?<![\w.])\w+[<(]/g, ".$&")
+    .replace(
+      /\bdnd_(\w+)/g,
+      (variable, name: string) => `${variable} --${name.replaceAll("_", "-")}`,
+    );
+
+  const keywords = toKeywords(query);
+  return keywords.length === 1 ? `${text} .${keywords[0]}` : text;
+}
+
+/** Returns what a reader types for the things that a section defines. */
+function namesOf({ href, title, text }: SearchEntry): string[] {
+  const [, receiver, method] = METHOD_HEADING.exec(title) ?? [];
+  if (method !== undefined) {
+    // A reader may call the client anything.
+    return [`${receiver}.${method}`, `.${method}`];
   }
 
-  // A reader may call the client anything, so the receiver only decides the order.
-  const methods = entries.filter(({ title }) => `.${title.toLowerCase()}`.endsWith(`.${name}()`));
-  const exact = methods.filter(({ title }) => title.toLowerCase() === `${receiver}.${name}()`);
-  return [...exact, ...methods];
+  const [route, path] = ROUTE_HEADING.exec(title) ?? [];
+  if (route !== undefined && path !== undefined) {
+    return [route, path];
+  }
+
+  const tablePattern = NAME_PATTERN_BY_HREF[href];
+  if (tablePattern !== undefined) {
+    return text.match(tablePattern) ?? [];
+  }
+  return NAME_HEADING.test(title) ? [title] : [];
+}
+
+/** Matches a name unless it is a part of a longer word, as `/export` is of `import/export`. */
+function toPattern(name: string): RegExp {
+  const start = name.startsWith(".") ? "" : "(?<![a-z])";
+  const end = name.endsWith("/") ? "" : "(?![\\w-])";
+  return new RegExp(start + RegExp.escape(name.toLowerCase()) + end);
 }
 
 function toWords(text: string): string[] {
@@ -100,17 +164,22 @@ function toWords(text: string): string[] {
 
 /** Makes a name such as `ttlMs` searchable as a whole, and by `ttl` or `ms`. */
 function withNameParts(word: string): string[] {
-  const parts = word.split(/(?<=[a-z])(?=[A-Z])/);
-  return [...new Set([word, ...parts])].map((each) => each.toLowerCase());
+  const parts = toKeywords(word.replace(/(?<=[a-z])(?=[A-Z])/g, " ").toLowerCase());
+  return [...new Set([word.toLowerCase(), ...parts])];
 }
 
-/** Drops the filler of a question, and also joins neighbors, so that "back up" finds "backup". */
+/** Drops the filler of a question. */
+function toKeywords(text: string): string[] {
+  return toWords(text).filter((word) => !STOP_WORDS.has(word));
+}
+
+/** Rewords a query, and also joins neighbors, so that "back up" finds "backup". */
 function toQueryWords(query: string): string[] {
   const reworded = REWORDINGS.reduce(
     (text, [pattern, replacement]) => text.replace(pattern, replacement),
     query.toLowerCase(),
   );
-  const keywords = toWords(reworded).filter((word) => !STOP_WORDS.has(word));
+  const keywords = toKeywords(reworded);
   const compounds = keywords.slice(1).map((word, index) => `${keywords[index]}${word}`);
   return keywords.length > 0 ? [...keywords, ...compounds] : toWords(query.toLowerCase());
 }
