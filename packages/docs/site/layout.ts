@@ -31,7 +31,8 @@ export function renderLayout(
     navigationItems.push(...itemsOf(page));
   }
 
-  // The search field stays hidden unless navigation.js runs.
+  // The search field stays hidden unless navigation.js runs. The list can take the focus because
+  // Safari gives none to a tapped link, and on a phone the list hides once the focus has left.
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
@@ -42,7 +43,7 @@ export function renderLayout(
 <nav aria-label="Pages">
 <a href="${root}../">dnd</a>
 <input type="search" placeholder="Search" aria-label="Search" autocomplete="off" hidden>
-<ul aria-live="polite">
+<ul aria-live="polite" tabindex="-1">
 ${navigationItems.join("\n")}
 </ul>
 </nav>

@@ -8,8 +8,7 @@ let cachedSearch: Promise<Search> | undefined;
 /** Scrolls only the list. `scrollIntoView()` would also move the page away from its fragment. */
 function revealCurrentPage(list: HTMLElement): void {
   const current = list.querySelector<HTMLElement>("[aria-current]");
-  const offset = (current?.offsetTop ?? 0) - list.offsetTop;
-  list.scrollTop = offset - list.clientHeight / 3;
+  list.scrollTop = (current?.offsetTop ?? 0) - list.clientHeight / 3;
 }
 
 function enableSearch(input: HTMLInputElement, list: HTMLElement): void {

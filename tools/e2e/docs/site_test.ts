@@ -1,7 +1,7 @@
-import { DEADLINE_MS, TEST_TIMEOUT_MS } from "@dnd/harness";
+import { DEADLINE_MS, TEST_TIMEOUT_MS, waitUntil } from "@dnd/harness";
 import { createNode, type DndNode } from "@dnd/server";
 import { expect } from "chai";
-import type { Browser, Page } from "playwright-core";
+import type { Browser, Locator, Page } from "playwright-core";
 import { launchBrowser } from "../support/browser.ts";
 
 const METHOD_BY_QUERY = {
@@ -10,6 +10,11 @@ const METHOD_BY_QUERY = {
   "transact()": "dnd.transact()",
   "tx.put()": "tx.put()",
 };
+
+function isInView(element: Element): boolean {
+  const { x, y, height } = element.getBoundingClientRect();
+  return element.contains(document.elementFromPoint(x + 5, y + height / 2));
+}
 
 describe("The documentation in a browser", function () {
   this.timeout(TEST_TIMEOUT_MS);
@@ -91,10 +96,6 @@ describe("The documentation in a browser", function () {
   for (const width of [1280, 360]) {
     it(`keeps the current page in view in the navigation, at ${width} pixels`, async () => {
       await using tab = await browser.newPage({ viewport: { width, height: 500 } });
-      const isInView = (link: Element) => {
-        const { x, y, height } = link.getBoundingClientRect();
-        return document.elementFromPoint(x + 5, y + height / 2) === link;
-      };
 
       for (const name of ["getting_started.md", "monitoring.md", "reference.md", "api/index.md"]) {
         await tab.goto(`http://${node.httpAddress}/docs/${name}`);
@@ -104,6 +105,32 @@ describe("The documentation in a browser", function () {
       }
     });
   }
+
+  it("can search again after a jump into the reference on a phone", async () => {
+    await using tab = await browser.newPage({
+      viewport: { width: 360, height: 640 },
+      isMobile: true,
+      hasTouch: true,
+    });
+    tab.setDefaultTimeout(DEADLINE_MS);
+    // Tap by position, because a tap on a locator would first scroll to its element.
+    const tap = async (element: Locator) => {
+      expect(await element.evaluate(isInView), String(element)).to.equal(true);
+      const { x = 0, y = 0 } = (await element.boundingBox()) ?? {};
+      await tab.touchscreen.tap(x + 5, y + 10);
+    };
+    await tab.goto(`http://${node.httpAddress}/docs/reference.md#errors`);
+
+    for (const heading of ["dnd status", "dnd.get()", "dnd.get()"]) {
+      await tap(tab.getByRole("searchbox"));
+      await tab.keyboard.press("ControlOrMeta+a");
+      await tab.keyboard.type(heading);
+      await tap(tab.getByRole("link", { name: `Reference: ${heading}`, exact: true }));
+
+      const target = tab.locator(":target", { hasText: heading });
+      await waitUntil("the heading is in view", () => target.evaluate(isInView));
+    }
+  });
 
   it("finds a section, and highlights its code in both themes", async () => {
     await page.getByRole("searchbox").fill("embedding");
