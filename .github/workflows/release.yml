@@ -1,5 +1,8 @@
 # Publishes the packages, the image and the chart. After a failure, start a new run: it skips what
 # has been tagged or published, and completes the rest.
+#
+# npm trusts this workflow by the name of its file, so no token is stored. CONTRIBUTING.md says how
+# to set that up, and how to publish the first version of a package.
 name: release
 on:
   workflow_dispatch:
@@ -61,6 +64,8 @@ jobs:
     permissions:
       contents: write
       packages: write
+      # npm exchanges this identity for a short-lived token of each package.
+      id-token: write
     steps:
       - uses: actions/checkout@v7
         with:
@@ -69,12 +74,7 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: "^26.15"
-          registry-url: https://registry.npmjs.org
       - run: npm ci
-      - name: Check the token before anything is tagged
-        run: npm whoami
-        env:
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
       - name: Commit and tag the versions and changelogs
         run: |
           git config user.name "github-actions[bot]"
@@ -85,8 +85,6 @@ jobs:
           echo "IMAGE=ghcr.io/${GITHUB_REPOSITORY,,}" >> "$GITHUB_ENV"
       - name: Publish the packages
         run: npx nx release publish
-        env:
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
       - name: Log in to the container registry
         run: |
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"

@@ -1,10 +1,10 @@
-// Releases a clone to a registry on loopback with the commands of the release workflow, uses each
-// package from there, and then releases a fix.
+// Releases a clone to a registry on loopback by hand, uses each package from there, and then
+// releases a fix with the commands of the release workflow, which has no token.
 import assert from "node:assert/strict";
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import process from "node:process";
 import { DEADLINE_MS } from "@dnd/harness";
 import { ROOT, readManifest } from "../workspace.mjs";
@@ -41,11 +41,35 @@ function rehearse({ clone, tempDir, registry, nodeUrl }) {
   const listTags = () => inClone("git", "tag").split("\n").filter(Boolean);
   const versionOf = (name) => readManifest(join(clone, "packages", name)).version;
 
+  /** Publishes as the owner does for a package's first version, after `npm login`. */
+  function publishByHand() {
+    const login = { [`npm_config_${registry.replace("http:", "")}:_authToken`]: "owner" };
+    for (const { directory } of publicPackages.values()) {
+      run(process.execPath, ["../../tools/release/publish.mjs", `--registry=${registry}`], {
+        cwd: join(clone, "packages", basename(directory)),
+        env: { ...env, ...login },
+      });
+    }
+  }
+
+  /** Publishes with what GitHub Actions gives to a job that has `id-token: write`. */
+  function publishAsWorkflow() {
+    const identity = {
+      GITHUB_ACTIONS: "true",
+      ACTIONS_ID_TOKEN_REQUEST_URL: `${registry}id-token`,
+      ACTIONS_ID_TOKEN_REQUEST_TOKEN: "job",
+    };
+    run("npx", ["nx", "release", "publish", `--registry=${registry}`], {
+      cwd: clone,
+      env: { ...env, ...identity },
+    });
+  }
+
   /** Returns the new tags. */
-  function release() {
+  function release(publish = publishAsWorkflow) {
     const before = listTags();
     inClone(process.execPath, "tools/release/tag.mjs");
-    inClone("npx", "nx", "release", "publish", `--registry=${registry}`);
+    publish();
     const tags = listTags().filter((tag) => !before.includes(tag));
     console.log(`Released ${tags.join(", ") || "nothing"}`);
     assert.deepEqual(
@@ -72,11 +96,7 @@ function rehearse({ clone, tempDir, registry, nodeUrl }) {
   }
 
   // A registry for the scope in the user's own settings would take precedence over --registry.
-  const settings = [
-    `@dnd:registry=${registry}`,
-    `${registry.replace("http:", "")}:_authToken=none`,
-  ];
-  writeFileSync(join(clone, ".npmrc"), settings.join("\n"));
+  writeFileSync(join(clone, ".npmrc"), `@dnd:registry=${registry}`);
   inClone("git", "config", "user.name", "Rehearsal");
   inClone("git", "config", "user.email", "rehearsal@example.com");
   inClone("npm", "ci", "--no-audit", "--no-fund", "--prefer-offline");
@@ -86,7 +106,7 @@ function rehearse({ clone, tempDir, registry, nodeUrl }) {
   if (isFirstRelease) {
     assert.throws(() => inClone("npx", "nx", "release", "version", "--first-release"), /tag\.mjs/);
   }
-  const tags = release();
+  const tags = release(publishByHand);
   if (isFirstRelease) {
     assert.deepEqual(tags, PROJECT_NAMES.map((name) => `${name}@0.1.0`).sort());
   }
