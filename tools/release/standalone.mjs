@@ -28,6 +28,9 @@ export function toStandaloneManifest(original, directory) {
 
 const BUILT_CLONE = /from a\s\[built clone\]\(.*?\)/g;
 
+/** The paragraph that tells contributors how to test a package. */
+const IN_A_CLONE = /\n^In a clone, (.+\n)+/gm;
+
 /** Replaces the instructions that install a package from the clone. */
 function withInstallation(markdown, source) {
   if (source === "npm") {
@@ -46,7 +49,7 @@ function withInstallation(markdown, source) {
  * @param options.source where readers get the package: `npm`, or `tarballs`
  */
 export function toStandalonePage(markdown, { directory, files, source }) {
-  return withInstallation(markdown, source).replace(
+  return withInstallation(markdown.replace(IN_A_CLONE, ""), source).replace(
     RELATIVE_LINK,
     (link, imageMark, text, target) => {
       if (repositoryUrl) {
