@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { createReadStream } from "node:fs";
+import { Readable } from "node:stream";
 import * as fc from "fast-check";
 import { decodeValue, encodePatch, encodeValue, hasInexactNumber, isTextType } from "../mod.ts";
 import { MAX_JSON_DEPTH } from "./json.ts";
@@ -25,6 +27,15 @@ describe("the value codec", () => {
         assert.throws(() => encodeValue(value), { code: "invalid-argument" });
       }
     }
+  });
+
+  it("rejects a stream, instead of storing its fields", () => {
+    const file = createReadStream(import.meta.filename, { start: 0, end: 4 });
+
+    for (const value of [file, { file }, Readable.from(["a"]), new Blob(["a"]).stream()]) {
+      assert.throws(() => encodeValue(value), { code: "invalid-argument", message: /a stream/ });
+    }
+    file.destroy();
   });
 
   it("accepts the maximum nesting, without counting brackets in strings", () => {

@@ -272,6 +272,11 @@ function describeLoss(item: unknown, original: unknown): string | undefined {
 }
 
 function describeObjectLoss(object: object): string | undefined {
+  // A stream of Node.js has public fields, which would be stored instead of its content.
+  if (Symbol.asyncIterator in object) {
+    return "a stream";
+  }
+
   const tag = tagOf(object);
   if (tag !== "Object") {
     return `an instance of ${tag}`;
