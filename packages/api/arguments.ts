@@ -119,6 +119,8 @@ function exceedsKeySize(text: string): boolean {
 }
 
 function quote(text: unknown): string {
-  const start = String(text).slice(0, MAX_QUOTED_LENGTH);
+  // Show a 64-bit id that was read from a value by its digits, because `String()` throws on it.
+  const digits = (text as { rawJSON?: string } | undefined)?.rawJSON;
+  const start = String(digits ?? text).slice(0, MAX_QUOTED_LENGTH);
   return typeof text === "string" ? JSON.stringify(start) : `${start} (${typeof text})`;
 }

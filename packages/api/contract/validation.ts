@@ -25,6 +25,7 @@ const INVALID_KEYS = [
   ["", "invalid-key"],
   [5 as unknown as string, "invalid-key"],
   [undefined as unknown as string, "invalid-key"],
+  [JSON.rawJSON("1234567890123456789") as unknown as string, "invalid-key"],
   ["\ud800", "invalid-key"],
   ["a\ud800", "invalid-key"],
   ["\uffffinternal/a", "invalid-key"],

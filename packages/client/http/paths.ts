@@ -20,7 +20,8 @@ export function keyPath(route: string, key: string): string {
  * merge adjacent slashes and reject NUL.
  */
 export function isUnsafeInPath(key: string): boolean {
-  return /(^|\/)\.\.?(\/|$)|(^|\/)\/|\0/.test(key);
+  // Leave a key of another type to `keyPath`, which refuses it with a clear error.
+  return typeof key === "string" && /(^|\/)\.\.?(\/|$)|(^|\/)\/|\0/.test(key);
 }
 
 /** Appends a query string to a path. */
