@@ -50,8 +50,8 @@ export interface AdminApi {
    * `timeoutMs` applies to each chunk of up to 1,000 lines. The import slows down while the
    * cluster is overloaded, so the HTTP client allows a chunk at least two minutes by default.
    *
-   * @throws {DndError} `invalid-argument` for a damaged export, or bytes that are not UTF-8;
-   * earlier lines may be stored
+   * @throws {DndError} `invalid-argument` for a damaged export, an empty file, or bytes that are
+   * not UTF-8; earlier lines may be stored
    */
   import(source: ImportSource, options?: ImportOptions): Promise<ImportResult>;
 

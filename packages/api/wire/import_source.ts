@@ -28,13 +28,17 @@ const MAX_MAGIC_BYTES = 5;
 /**
  * Yields the lines of a source, without their line feeds.
  *
- * @throws {DndError} `invalid-argument` if its bytes are compressed, or are not UTF-8
+ * @throws {DndError} `invalid-argument` if its bytes are compressed, or are not UTF-8, or if it is
+ * a Node.js stream without any
  */
 export async function* readImportLines(source: ImportSource): AsyncGenerator<string, void> {
-  let hasPieces = (source as { readableObjectMode?: boolean }).readableObjectMode === false;
+  const isFile = (source as { readableObjectMode?: boolean }).readableObjectMode === false;
+  let hasPieces = isFile;
+  let isEmpty = true;
   const line = new PartialLine();
 
   for await (const item of source) {
+    isEmpty = false;
     if (isBytes(item)) {
       let start = 0;
       for (let end = item.indexOf(LINE_FEED); end !== -1; end = item.indexOf(LINE_FEED, start)) {
@@ -59,6 +63,10 @@ export async function* readImportLines(source: ImportSource): AsyncGenerator<str
     }
   }
 
+  // Even the export of an empty cluster has a header and a trailer.
+  if (isFile && isEmpty) {
+    throw invalidArgument("Cannot import: the input is empty. Check that the export succeeded");
+  }
   if (!line.isEmpty) {
     yield line.finish();
   }

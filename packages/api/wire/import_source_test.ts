@@ -39,6 +39,13 @@ describe("readImportLines()", () => {
     ]);
   });
 
+  it("refuses an empty file, as a failed export leaves, but not an empty list", async () => {
+    const file = Readable.from([], { objectMode: false });
+
+    await rejects(read(file), { code: "invalid-argument", message: /empty/ });
+    expect(await read([])).to.deep.equal([]);
+  });
+
   it("drops a byte order mark", async () => {
     expect(await read(piecesOf(Buffer.from(`\ufeff${FILE}`), 2))).to.deep.equal(LINES);
   });
