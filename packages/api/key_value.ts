@@ -243,8 +243,9 @@ export interface Transaction {
    *
    * The commit checks the key `guard`, and changes its version if the transaction writes anything.
    * So of two transactions that list with one guard, the slower starts again. A write to the range
-   * that neither lists with that guard nor writes it goes unnoticed. The guard keeps its value, and
-   * is created as 0 if it is absent.
+   * that neither lists with that guard nor writes it goes unnoticed. The guard must lie outside the
+   * range. It keeps its value, and is created as 0 if it is absent. An absent key has no version,
+   * so do not delete the guard, or let it expire, while the range is in use.
    */
   list<T = unknown>(
     options: TransactionListOptions & { values: true },

@@ -38,7 +38,8 @@ const CURSOR_MARK = "after:";
 
 /** @throws {DndError} `invalid-argument` */
 export function checkListOptions(options: TransactionListOptions, protection: unknown): void {
-  if (typeof (protection as { guard?: unknown } | undefined)?.guard !== "string") {
+  const guard = (protection as { guard?: unknown } | undefined)?.guard;
+  if (typeof guard !== "string") {
     throw invalidArgument(
       "Cannot list in transact() without a guard, the key that stands for the range. Pass the " +
         'same one wherever the range is listed, as in tx.list({ prefix }, { guard: "guards/7" })',
@@ -47,6 +48,14 @@ export function checkListOptions(options: TransactionListOptions, protection: un
   checkOptions("the guard of tx.list()", protection, { guard: "a string" });
   checkOptions("tx.list()", options ?? null, OPTION_TYPES);
   checkLimit(options.limit ?? Infinity);
+
+  // The commit creates an absent guard, which later lists would take for an item.
+  if (contains(options, guard)) {
+    throw invalidArgument(
+      `Cannot list with the guard ${JSON.stringify(guard)}, because it would be listed itself. ` +
+        "Choose a key outside the range",
+    );
+  }
 
   if (options.cursor?.startsWith(CURSOR_MARK) === false) {
     const shown = JSON.stringify(options.cursor);
@@ -62,10 +71,7 @@ export async function listWithOwnWrites(
   const after = cursor?.slice(CURSOR_MARK.length);
   const compare = (a: string, b: string) => (reverse ? compareKeys(b, a) : compareKeys(a, b));
   const isInRange = (key: string) =>
-    key.startsWith(prefix) &&
-    compareKeys(key, options.start ?? "") >= 0 &&
-    (options.end === undefined || compareKeys(key, options.end) < 0) &&
-    (after === undefined || compare(key, after) > 0);
+    contains(options, key) && (after === undefined || compare(key, after) > 0);
 
   const ownKeys = [...writtenKeys].filter(isInRange);
   const ownItems = await Promise.all(ownKeys.map(readOwn));
@@ -91,4 +97,12 @@ export async function listWithOwnWrites(
   items.sort((a, b) => compare(a.key, b.key));
   const last = items.length > limit ? items[limit - 1] : undefined;
   return { items: items.slice(0, limit), ...(last && { cursor: CURSOR_MARK + last.key }) };
+}
+
+function contains({ prefix = "", start = "", end }: Range, key: string): boolean {
+  return (
+    key.startsWith(prefix) &&
+    compareKeys(key, start) >= 0 &&
+    (end === undefined || compareKeys(key, end) < 0)
+  );
 }

@@ -165,13 +165,29 @@ export function testTransactList(): void {
     assert.deepEqual([page.items.length, page.cursor], [1002, undefined]);
   });
 
+  it("refuses a guard within the range, where it would count as an item", async () => {
+    const guard = "seats/guard";
+    const addSeat = (range: TransactionListOptions) =>
+      dnd.transact(async (tx) => {
+        const { items } = await tx.list(range, { guard });
+        tx.put(`seats/${items.length}`, true);
+      });
+
+    await assert.rejects(addSeat({ prefix: "seats/" }), {
+      code: "invalid-argument",
+      message: /outside/,
+    });
+    assert.deepEqual((await dnd.list({ prefix: "seats/" })).items, []);
+    await addSeat({ prefix: "seats/", end: guard });
+  });
+
   it("refuses a list without a guard, or with an option that it would ignore", async () => {
     const guard = "guards/refused";
     for (const args of [
       [{}],
       [{ guard }],
-      [{ r: "one" }, { guard }],
-      [{ cursor: "x" }, { guard }],
+      [{ prefix: "refused/", r: "one" }, { guard }],
+      [{ prefix: "refused/", cursor: "x" }, { guard }],
     ]) {
       const running = dnd.transact((tx) => tx.list(...(args as Parameters<Transaction["list"]>)));
       await assertRejectsWith(running, "invalid-argument");
