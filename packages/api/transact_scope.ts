@@ -71,6 +71,6 @@ export function checkOutsideTransact(store: object, method: string): void {
   throw invalidArgument(
     `Cannot call ${method}() in the function of transact(), because it would not be part of the ` +
       `transaction. Use ${remedy}, where tx is the function's argument, or make the call before ` +
-      "or after transact()",
+      "or after transact(), or on another client",
   );
 }

@@ -99,7 +99,8 @@ export async function listWithOwnWrites(
   return { items: items.slice(0, limit), ...(last && { cursor: CURSOR_MARK + last.key }) };
 }
 
-function contains({ prefix = "", start = "", end }: Range, key: string): boolean {
+/** Returns whether a key lies in a range. */
+export function contains({ prefix = "", start = "", end }: Range, key: string): boolean {
   return (
     key.startsWith(prefix) &&
     compareKeys(key, start) >= 0 &&

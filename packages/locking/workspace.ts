@@ -16,7 +16,7 @@ import {
   type TransactionPutOptions,
 } from "@dnd/api";
 import { nextIteration } from "@dnd/async";
-import { checkListOptions, listWithOwnWrites, type Range } from "./own_range.ts";
+import { checkListOptions, contains, listWithOwnWrites, type Range } from "./own_range.ts";
 import { afterWrite, type RawItem, type Write } from "./own_writes.ts";
 
 /** No key has this version. A node takes `keepTtl` only with a precondition, and this one holds. */
@@ -51,6 +51,7 @@ export class Workspace {
   readonly #stored: StoredKeys;
   /** The stored state of each key that guards a list. */
   readonly #guards = new Map<string, RawItem | undefined>();
+  readonly #lists: { guard: string; range: Range }[] = [];
   /** The version at which a list has first shown each key. It is checked if the key is used. */
   readonly #listedVersions = new Map<string, string>();
   /** The one read of each key's stored state. */
@@ -86,7 +87,9 @@ export class Workspace {
   /** Calls the caller's function. It never rejects. */
   async run<R>(fn: (tx: Transaction) => R | Promise<R>): Promise<PromiseSettledResult<R>> {
     try {
-      return { status: "fulfilled", value: await fn(this.#transaction) };
+      const value = await fn(this.#transaction);
+      this.#checkGuardsRemain();
+      return { status: "fulfilled", value };
     } catch (reason) {
       return { status: "rejected", reason };
     } finally {
@@ -102,6 +105,23 @@ export class Workspace {
   /** Refuses all further calls. A write that came too late would otherwise be lost unnoticed. */
   close(): void {
     this.#end("closed");
+  }
+
+  /** An absent key has no version, so others could not tell that its range has grown. */
+  #checkGuardsRemain(): void {
+    const lastOps = new Map(this.writes.map(({ key, op }) => [key, op]));
+    for (const { guard, range } of this.#lists) {
+      const kept =
+        lastOps.get(guard) === "delete"
+          ? lastOps.entries().find(([key, op]) => op !== "delete" && contains(range, key))
+          : undefined;
+      if (kept !== undefined) {
+        throw invalidArgument(
+          `Cannot delete the guard ${JSON.stringify(guard)} while writing ` +
+            `${JSON.stringify(kept[0])} in its range. Keep the guard until the range is empty`,
+        );
+      }
+    }
   }
 
   #end(state: "ended" | "closed"): void {
@@ -136,6 +156,7 @@ export class Workspace {
     // Read the guard first. In the other order, a transaction could change the range and the guard
     // between the two reads, and the check would pass.
     this.#guards.set(guard, await this.#readAndRecord(guard));
+    this.#lists.push({ guard, range: options });
 
     const page = await listWithOwnWrites(options, {
       writtenKeys: new Set(this.writes.map(({ key }) => key)),

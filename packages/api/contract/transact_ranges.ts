@@ -181,6 +181,26 @@ export function testTransactList(): void {
     await addSeat({ prefix: "seats/", end: guard });
   });
 
+  it("deletes a guard with its range, but not while it adds to the range", async () => {
+    const guard = "guards/desks";
+    const deleteGuard = (change: (tx: Transaction) => void) =>
+      dnd.transact(async (tx) => {
+        await tx.list({ prefix: "desks/" }, { guard });
+        change(tx);
+        tx.delete(guard);
+      });
+
+    await assert.rejects(
+      deleteGuard((tx) => tx.put("desks/1", true)),
+      { code: "invalid-argument", message: /"guards\/desks".*"desks\/1"/ },
+    );
+    assert.deepEqual((await dnd.list({ prefix: "desks/" })).items, []);
+
+    await dnd.put("desks/1", true);
+    await deleteGuard((tx) => tx.delete("desks/1"));
+    assert.deepEqual((await dnd.list({ prefix: "desks/" })).items, []);
+  });
+
   it("refuses a list without a guard, or with an option that it would ignore", async () => {
     const guard = "guards/refused";
     for (const args of [
