@@ -18,6 +18,8 @@ const LIMITER_SCRIPT = `
   return count`;
 const LIMITER_WINDOW_MS = 3_600_000;
 
+type Rotation = readonly (typeof MIX)[number][];
+
 export interface Connections {
   /** Sends one request about a session, and rejects if its reply is wrong. */
   send(sessionIndex: number, origin: { worker: number; turn: number }): Promise<unknown>;
@@ -41,6 +43,7 @@ interface DndCase extends Omit<Case, "connect"> {
 const DND_CASES: readonly DndCase[] = [
   { name: "put", requestsPerPut: 1, connect: (target) => overHttp(target, "PUT") },
   { name: "get", requestsPerPut: 2, connect: (target) => overHttp(target, "GET") },
+  { name: "client-mix", requestsPerPut: 1, connect: mixWithClient },
   { name: "client-put", requestsPerPut: 1, connect: (target) => withClient(target, putSession) },
   { name: "client-get", requestsPerPut: 4, connect: (target) => withClient(target, getSession) },
   {
@@ -77,22 +80,21 @@ export const CASES: readonly Case[] = [
 ];
 
 /** A case of Redis commands on one key, in rotation. etcd gets their equivalents. */
-function ofCommands(
-  name: string,
-  requestsPerPut: number,
-  rotation: readonly (typeof MIX)[number][],
-): Case {
+function ofCommands(name: string, requestsPerPut: number, rotation: Rotation): Case {
   const connectTo = (target: Target): Connections => {
-    const commands = new CheckedCommands();
-    let sentCount = 0;
-    const call: RedisCall = (send, index) =>
-      commands[inRotation(rotation, sentCount++)](send, index);
-
+    const call = rotateCommands(rotation);
     return target.system === "dnd"
       ? overRedis(target, call)
-      : { send: (index, { worker }) => call(target.send, index, worker), close: () => undefined };
+      : { send: (index) => call(target.send, index), close: () => undefined };
   };
   return { name, requestsPerPut, connect: connectTo };
+}
+
+/** Returns a function that sends the next command of the rotation, and checks its reply. */
+function rotateCommands(rotation: Rotation): (send: Send, index: number) => Promise<void> {
+  const commands = new CheckedCommands();
+  let sentCount = 0;
+  return (send, index) => commands[inRotation(rotation, sentCount++)](send, index);
 }
 
 /** Sends all requests of a turn to one node. */
@@ -131,6 +133,34 @@ async function withClient(
   return {
     send: (index, origin) => call(inRotation(clients, origin[spreadBy]), index),
     close: () => Promise.all(clients.map((client) => client.close())),
+  };
+}
+
+/** The commands of `mix`, with the same keys and checks. */
+function mixWithClient(target: DndTarget): Promise<Connections> {
+  const call = rotateCommands(MIX);
+  return withClient(target, (client, index) => call(translateCommands(client), index));
+}
+
+function translateCommands(client: Client): Send {
+  return async (command, name, ...args) => {
+    const key = DATA_PREFIX + String(name);
+    const ttlMs = 1000 * Number(args.at(-1));
+    switch (command) {
+      case "get": {
+        const value = await client.get<Uint8Array>(key, { r: "quorum" });
+        return value && Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+      }
+      case "set":
+        await client.put(key, args[0], { w: "quorum", ttlMs });
+        return "OK";
+      case "expire":
+        return (await client.touch(key, { w: "quorum", ttlMs })) === undefined ? 0 : 1;
+      case "incr":
+        return (await client.increment(key, { w: "quorum" })).value;
+      default:
+        throw new RangeError(`Cannot send ${command} through the client`);
+    }
   };
 }
 
