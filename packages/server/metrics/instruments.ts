@@ -1,8 +1,6 @@
 // Building blocks for metrics whose values are read during a scrape.
 import { Counter, type CounterConfiguration, Gauge, type Registry } from "prom-client";
 
-export const LATENCY_BUCKETS_SECONDS = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10];
-
 /** A value, undefined to omit the series, or a value for each text of the metric's label. */
 type Reading = number | undefined | Iterable<readonly [label: string, value: number]>;
 

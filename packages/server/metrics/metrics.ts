@@ -1,8 +1,8 @@
-import { Histogram, Registry } from "prom-client";
+import { Registry } from "prom-client";
 import type { Core } from "../core/core.ts";
 import { registerHealthMetrics, registerMemberMetrics } from "./cluster_metrics.ts";
 import { registerCredentialMetrics } from "./credential_metrics.ts";
-import { LATENCY_BUCKETS_SECONDS } from "./instruments.ts";
+import { LatencyHistogram } from "./latency_histogram.ts";
 import { LimitMetrics } from "./limit_metrics.ts";
 import { registerNodeMetrics } from "./node_metrics.ts";
 import { type OperationMetrics, registerOperationMetrics } from "./operation_metrics.ts";
@@ -15,8 +15,7 @@ import { registerTransactionMetrics } from "./transaction_metrics.ts";
 
 /** The Prometheus metrics of a node, in their own registry because nodes can share a process. */
 export class Metrics {
-  /** HTTP request latency in seconds. */
-  readonly requestDuration: Histogram<"method" | "status" | "route">;
+  readonly requestDuration: LatencyHistogram<[method: string, status: number, route: string]>;
   readonly operations: OperationMetrics;
   readonly limits: LimitMetrics;
   readonly redis: RedisMetrics;
@@ -25,12 +24,10 @@ export class Metrics {
   readonly #registry = new Registry();
 
   constructor(core: Core, droppedLogLines: () => number = () => 0) {
-    this.requestDuration = new Histogram({
+    this.requestDuration = new LatencyHistogram(this.#registry, {
       name: "dnd_http_request_duration_seconds",
       help: "Latency of HTTP requests in seconds",
       labelNames: ["method", "status", "route"],
-      buckets: LATENCY_BUCKETS_SECONDS,
-      registers: [this.#registry],
     });
     this.operations = registerOperationMetrics(this.#registry);
     this.limits = new LimitMetrics(this.#registry);

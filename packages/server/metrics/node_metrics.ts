@@ -1,8 +1,9 @@
 // The state of this node and of its store.
-import { Histogram, type Registry } from "prom-client";
+import type { Registry } from "prom-client";
 import type { Core } from "../core/core.ts";
 import { createSampler } from "../core/sampler.ts";
-import { LATENCY_BUCKETS_SECONDS, registerGauge, registerTotal } from "./instruments.ts";
+import { registerGauge, registerTotal } from "./instruments.ts";
+import { LatencyHistogram } from "./latency_histogram.ts";
 
 export function registerNodeMetrics(
   registry: Registry,
@@ -137,11 +138,10 @@ function registerStoreMetrics(registry: Registry, core: Core): void {
     read: () => core.corruptionCount(),
   });
 
-  const commitDuration = new Histogram({
+  const commitDuration = new LatencyHistogram<[]>(registry, {
     name: "dnd_store_commit_duration_seconds",
     help: "Latency of the store's group commits in seconds, including the flush to disk",
-    buckets: LATENCY_BUCKETS_SECONDS,
-    registers: [registry],
+    labelNames: [],
   });
-  map.on("commit", ({ durationMs }) => commitDuration.observe(durationMs / 1000));
+  map.on("commit", ({ durationMs }) => commitDuration.observe([], durationMs));
 }

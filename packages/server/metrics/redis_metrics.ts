@@ -1,13 +1,14 @@
 // The commands and connections of Redis clients.
-import { Counter, Gauge, Histogram, type Registry } from "prom-client";
-import { LATENCY_BUCKETS_SECONDS, registerLabelledCounter } from "./instruments.ts";
+import { Counter, Gauge, type Registry } from "prom-client";
+import { registerLabelledCounter } from "./instruments.ts";
+import { LatencyHistogram } from "./latency_histogram.ts";
 
 /** Clients choose the names of unsupported commands, so only this many get their own series. */
 const MAX_UNSUPPORTED_NAMES = 64;
 
 export class RedisMetrics {
   /** Its counts also give the command rate and the error rate. */
-  readonly commandDuration: Histogram<"command" | "status">;
+  readonly commandDuration: LatencyHistogram<[command: string, status: string]>;
   readonly connections: Gauge;
   readonly disconnections: Counter<"reason">;
   readonly rejections: Counter;
@@ -15,12 +16,10 @@ export class RedisMetrics {
   readonly #unsupportedNames = new Set<string>();
 
   constructor(registry: Registry) {
-    this.commandDuration = new Histogram({
+    this.commandDuration = new LatencyHistogram(registry, {
       name: "dnd_redis_command_duration_seconds",
       help: "Latency of the supported commands of Redis clients in seconds",
       labelNames: ["command", "status"],
-      buckets: LATENCY_BUCKETS_SECONDS,
-      registers: [registry],
     });
     this.#unsupportedCommands = registerLabelledCounter(registry, {
       name: "dnd_redis_unsupported_commands_total",

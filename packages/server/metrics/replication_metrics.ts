@@ -1,13 +1,9 @@
 // RPCs, quorums, read repair, hinted handoff, anti-entropy and rebalancing.
 import { REJECTION_REASONS } from "@dnd/replication";
-import { Counter, Histogram, type Registry } from "prom-client";
+import { Counter, type Registry } from "prom-client";
 import type { Core } from "../core/core.ts";
-import {
-  LATENCY_BUCKETS_SECONDS,
-  registerGauge,
-  registerLabelledCounter,
-  registerTotal,
-} from "./instruments.ts";
+import { registerGauge, registerLabelledCounter, registerTotal } from "./instruments.ts";
+import { LatencyHistogram } from "./latency_histogram.ts";
 
 export function registerReplicationMetrics(registry: Registry, core: Core): void {
   registerRpcMetrics(registry, core);
@@ -23,12 +19,10 @@ export function registerReplicationMetrics(registry: Registry, core: Core): void
 }
 
 function registerRpcMetrics(registry: Registry, { replicator }: Core): void {
-  const duration = new Histogram({
+  const duration = new LatencyHistogram<[rpc: string]>(registry, {
     name: "dnd_rpc_duration_seconds",
     help: "Latency of RPCs to peers in seconds, excluding the long polls for changes and hints",
     labelNames: ["rpc"],
-    buckets: LATENCY_BUCKETS_SECONDS,
-    registers: [registry],
   });
   const errors = new Counter({
     name: "dnd_rpc_errors_total",
@@ -54,7 +48,7 @@ function registerRpcMetrics(registry: Registry, { replicator }: Core): void {
 
     errors.inc({ rpc }, error === undefined ? 0 : 1);
     if (rpc !== "PollChanges" && rpc !== "AwaitHints") {
-      duration.observe({ rpc }, durationMs / 1000);
+      duration.observe([rpc], durationMs);
     }
   });
 }

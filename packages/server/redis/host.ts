@@ -128,7 +128,7 @@ export class ConnectionHost implements Host {
     }
 
     this.#recordActivity(report);
-    metrics.commandDuration.observe({ command: name, status }, durationMs / 1000);
+    metrics.commandDuration.observe([name, status], durationMs);
     // The keyspace logs its own failures, but a command that gets CLUSTERDOWN never reaches it.
     if (isDefect || hasCode(failure, "unavailable")) {
       core.failures.report("Redis command", failure, { command: name });
