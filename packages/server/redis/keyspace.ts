@@ -1,10 +1,10 @@
 // The store as the commands of Redis clients see it: the operations that the HTTP routes call,
 // with the same checks and deadline.
 //
-// Admission control applies to each operation, or to the reads that start together, rather than to
-// each command, because the commands of a pipeline share them. Unlike HTTP requests, operations are
-// not shed on arrival: Redis clients do not retry, and the window of each connection already slows
-// its client down. An operation is rejected only when it has waited too long.
+// Admission control applies to each operation rather than to each command, because the commands of
+// a pipeline share them. Unlike HTTP requests, operations are not shed on arrival: Redis clients do
+// not retry, and the window of each connection already slows its client down. An operation is
+// rejected only when it has waited too long.
 import {
   type ChangeFunction,
   DEFAULT_TIMEOUT_MS,
@@ -14,16 +14,11 @@ import {
   MAX_KEY_BYTES,
   type StoredValue,
 } from "@dnd/api";
-import { gathered } from "@dnd/async";
-import type { Entry } from "@dnd/protocol";
 import {
-  checkOperation,
   classOf,
   ClientRequest,
   type Operation,
   REJECTIONS,
-  type RunResult,
-  soleResult,
   type RequestClass,
   type ResultOf,
   TRANSACTION_LIMITS,
@@ -54,9 +49,10 @@ const TIMEOUT_PER_KEY_MS = 5;
 /** A read of more keys stops when its client has gone. That costs a timer of its own. */
 const MAX_SHORT_READ_KEYS = 250;
 
-interface KeyRead {
-  key: string;
-  requester: Requester | undefined;
+interface RunOptions {
+  requester?: Requester | undefined;
+  timeoutMs?: number;
+  signal?: AbortSignal | undefined;
 }
 
 /** The keyspace that all connections of a node share. */
@@ -68,7 +64,6 @@ export class ReplicatedKeyspace implements Keyspace {
   readonly #context: RedisContext;
   readonly #level: "quorum" | "one";
   readonly #longWork: LongWork;
-  readonly #read = gathered((reads: KeyRead[]) => this.#startReads(reads));
 
   constructor(context: RedisContext) {
     const { core } = context;
@@ -83,16 +78,9 @@ export class ReplicatedKeyspace implements Keyspace {
     return this.#context.core.map.clock.now();
   }
 
-  async get(key: string, requester?: Requester): Promise<StoredValue | undefined> {
-    try {
-      checkOperation({ op: "get", key });
-      const entry = soleResult((await this.#read({ key, requester })).results);
-      requester?.recordValue?.(entry?.value?.length ?? 0);
-      // A read returns no tombstones, so its entry has a value.
-      return entry as StoredValue | undefined;
-    } catch (error) {
-      return this.#reportUnlessAbandoned(error, requester);
-    }
+  get(key: string, requester?: Requester): Promise<StoredValue | undefined> {
+    // A read returns no tombstones, so its entry has a value.
+    return this.#execute({ op: "get", key }, requester) as Promise<StoredValue | undefined>;
   }
 
   getHeader(
@@ -103,7 +91,7 @@ export class ReplicatedKeyspace implements Keyspace {
     const r = this.#level;
     const work = (request: ClientRequest) =>
       replicator.coordinator.readHeader(key, { r, includeType, request });
-    return this.#admit(classOf("read", { r }), work, requester);
+    return this.#run(classOf("read", { r }), work, { requester });
   }
 
   put(key: string, stored: StoredValue, ttlMs?: number, requester?: Requester): Promise<unknown> {
@@ -156,7 +144,7 @@ export class ReplicatedKeyspace implements Keyspace {
 
   scan(query: KeyScan, clientSignal?: AbortSignal): Promise<ScanPage> {
     const { replicator } = this.#context.core;
-    return this.#admit("list", (request) => {
+    return this.#run("list", (request) => {
       clientSignal?.throwIfAborted();
       return replicator.coordinator.scan(query, { r: this.#level, request });
     });
@@ -182,7 +170,7 @@ export class ReplicatedKeyspace implements Keyspace {
     const operationClass = { kind: kindOf(operation), level, bytes: valueBytesOf(operation) };
     const work = (request: ClientRequest) =>
       execute(this.#context.core, operation, { r: level, w: level, request });
-    return this.#admit(operationClass, work, requester);
+    return this.#run(operationClass, work, { requester });
   }
 
   #transact<T>(
@@ -195,47 +183,21 @@ export class ReplicatedKeyspace implements Keyspace {
     const run = (request: ClientRequest) => runOnCoordinator(request, () => work(request));
     // Whole seconds let the small transactions share their deadlines.
     const extraMs = Math.floor((keys.length * TIMEOUT_PER_KEY_MS) / 1000) * 1000;
-    return this.#start(requestClass, run, requester, {
+    return this.#run(requestClass, run, {
+      requester,
       timeoutMs: DEFAULT_TIMEOUT_MS + extraMs,
       signal,
-    }).catch(this.#report);
-  }
-
-  #startReads(reads: KeyRead[]): Promise<Promise<RunResult<Entry | undefined>>[]> {
-    const { coordinator } = this.#context.core.replicator;
-    const r = this.#level;
-    const runs = reads.map(({ key }) => [{ op: "get", key }] as const);
-    const everyone: Requester = {
-      recordStart: () => reads.forEach(({ requester }) => requester?.recordStart()),
-      recordIntentWait: (key, ended) =>
-        reads
-          .filter((read) => read.key === key)
-          .forEach(({ requester }) => requester?.recordIntentWait?.(key, ended)),
-      isAbandoned: () => reads.every(({ requester }) => requester?.isAbandoned?.() === true),
-    };
-    const start = async (request: ClientRequest) => coordinator.executeAll(runs, { r, request });
-    return this.#start(classOf("read", { r }), start, everyone);
-  }
-
-  #admit<T>(
-    requestClass: RequestClass,
-    work: (request: ClientRequest) => Promise<T>,
-    requester?: Requester,
-  ): Promise<T> {
-    return this.#start(requestClass, work, requester).catch(
-      (error: unknown) => this.#reportUnlessAbandoned(error, requester) as T,
-    );
+    });
   }
 
   /**
    * Creates the request for an operation, and runs it once it is admitted. A write is completed
-   * even if its client has gone.
+   * even if its client has gone. An abandoned read is dropped, and resolves to undefined.
    */
-  #start<T>(
+  #run<T>(
     requestClass: RequestClass,
     work: (request: ClientRequest) => Promise<T>,
-    requester?: Requester,
-    { timeoutMs, signal }: { timeoutMs?: number; signal?: AbortSignal | undefined } = {},
+    { requester, timeoutMs, signal }: RunOptions = {},
   ): Promise<T> {
     const { admission, core } = this.#context;
     core.replicator.recordProgress();
@@ -247,12 +209,12 @@ export class ReplicatedKeyspace implements Keyspace {
       timeoutMs,
       signal,
     });
-    return admission.run(request, () => work(request), { requestClass });
-  }
 
-  /** An abandoned read is dropped, and resolves to undefined. */
-  #reportUnlessAbandoned(error: unknown, requester: Requester | undefined): undefined {
-    return requester?.isAbandoned?.() === true ? undefined : this.#report(error);
+    return admission
+      .run(request, () => work(request), { requestClass })
+      .catch((error: unknown) =>
+        requester?.isAbandoned?.() === true ? (undefined as T) : this.#report(error),
+      );
   }
 
   readonly #report = (thrown: unknown): never => {
