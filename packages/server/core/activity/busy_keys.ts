@@ -27,6 +27,10 @@ class Summary {
   readonly startedAt: number;
   readonly counters = new Map<string, Counter>();
   #operationCount = 0;
+  /** No counter is smaller than this. */
+  #minCount = 0;
+  /** The counters that had `minCount` at the last search. Some may have grown since. */
+  #smallest: Counter[] = [];
 
   constructor(startedAt: number) {
     this.startedAt = startedAt;
@@ -55,12 +59,22 @@ class Summary {
       return 0;
     }
 
-    let smallest: BusyKey = { key: "", count: Infinity };
-    for (const counter of this.counters.values()) {
-      smallest = counter.count < smallest.count ? counter : smallest;
+    while (true) {
+      const counter = this.#smallest.pop();
+      if (counter === undefined) {
+        this.#findSmallest();
+      } else if (counter.count === this.#minCount) {
+        this.counters.delete(counter.key);
+        return counter.count;
+      }
     }
-    this.counters.delete(smallest.key);
-    return smallest.count;
+  }
+
+  /** Rare keys leave many counters with the same count, so one search serves many removals. */
+  #findSmallest(): void {
+    const counters = [...this.counters.values()];
+    this.#minCount = Math.min(...counters.map(({ count }) => count));
+    this.#smallest = counters.filter(({ count }) => count === this.#minCount).reverse();
   }
 }
 

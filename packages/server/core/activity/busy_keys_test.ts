@@ -28,6 +28,17 @@ describe("BusyKeys", () => {
     expect(rest.length).to.be.below(128);
   });
 
+  it("keeps a key that was among the rarest, and has become busy since", () => {
+    const keys = new BusyKeys();
+    const recordRare = (prefix: string, count: number) =>
+      Array.from({ length: count }, (_, index) => keys.record(prefix + index, 0));
+    recordRare("early", 129);
+    Array.from({ length: 9 }, () => keys.record("early100", 0));
+    recordRare("late", 200);
+
+    expect(keys.list(0)[0]).to.deep.equal({ key: "early100", count: 10 });
+  });
+
   it("forgets a key after a minute, with or without later operations", () => {
     const keys = new BusyKeys();
     keys.record("old", 0);
