@@ -18,6 +18,7 @@ import { respondWithError } from "./middleware/errors.ts";
 import { checkHost, checkRequestTarget } from "./middleware/host.ts";
 import { identifyRequest, recordRequest } from "./middleware/observability.ts";
 import { openApiRoute } from "./openapi.ts";
+import { isKeyOperation } from "./operations.ts";
 import type { Http1Context, Middleware, RequestContext, RequestState } from "./request_context.ts";
 import type { Route } from "./route.ts";
 import { clusterRoutes } from "./routes/admin/cluster.ts";
@@ -37,8 +38,7 @@ import { watchRoute } from "./routes/watch/watch.ts";
 /** Creates a Koa app that serves the API and nothing else. */
 export function createApp(api: ApiContext): Koa<RequestState, Http1Context> {
   const { logger } = api.core;
-  const { keyRoutes, otherRoutes } = createRoutes(api);
-  const routes = [...keyRoutes, ...otherRoutes];
+  const routes = createRoutes(api);
   const app = new Koa<RequestState, Http1Context>();
 
   app.use((ctx, next) =>
@@ -46,8 +46,10 @@ export function createApp(api: ApiContext): Koa<RequestState, Http1Context> {
   );
 
   // A router tests every one of its routes against each request. Most requests address a single
-  // key, so those routes get a small router of their own.
-  app.use(createRouter(api, keyRoutes).routes());
+  // key or are batches, so those routes get a small router of their own.
+  const isFrequent = ({ op }: Route) => isKeyOperation(op) || op === "batch";
+  const otherRoutes = routes.filter((route) => !isFrequent(route));
+  app.use(createRouter(api, routes.filter(isFrequent)).routes());
   app.use(createRouter(api, otherRoutes).routes());
   app.use((ctx) => rejectUnmatched(ctx as RequestContext));
 
@@ -59,8 +61,7 @@ export function createApp(api: ApiContext): Koa<RequestState, Http1Context> {
 
 /** Creates the API as router middleware, which another Koa app or router can mount. */
 export function createMountableApi(api: ApiContext): Middleware {
-  const { keyRoutes, otherRoutes } = createRoutes(api);
-  return createRouter(api, [...keyRoutes, ...otherRoutes], { isMounted: true }).routes();
+  return createRouter(api, createRoutes(api), { isMounted: true }).routes();
 }
 
 /** Finds the route of a request at far less cost than the router, so that a refusal is cheap. */
@@ -123,7 +124,7 @@ async function handleRequest(
   recordRequest(api, ctx, performance.now() - startedAt);
 }
 
-function createRoutes(api: ApiContext): { keyRoutes: Route[]; otherRoutes: Route[] } {
+function createRoutes(api: ApiContext): Route[] {
   const keyRoutes = Object.values({
     put: [putRoute(api.core, "put"), putRoute(api.core, "post")],
     get: getRoute(api.core),
@@ -131,7 +132,8 @@ function createRoutes(api: ApiContext): { keyRoutes: Route[]; otherRoutes: Route
     increment: incrementRoute(api.core),
     patch: patchRoute(api.core),
   } satisfies Record<OperationWith<{ route: object }>, Route | Route[]>).flat();
-  const otherRoutes = [
+  const routes = [
+    ...keyRoutes,
     listRoute(api),
     deletePrefixRoute(api),
     batchRoute(api),
@@ -148,8 +150,7 @@ function createRoutes(api: ApiContext): { keyRoutes: Route[]; otherRoutes: Route
     ...docsRoutes(),
     ...dashboardRoutes(),
   ];
-  otherRoutes.push(openApiRoute([...keyRoutes, ...otherRoutes]));
-  return { keyRoutes, otherRoutes };
+  return [...routes, openApiRoute(routes)];
 }
 
 function createRouter(

@@ -64,13 +64,13 @@ export function respondWithResults(
   { results, operations }: { results: OperationResult[]; operations: Requested[] },
   mayStream: (bytes: number) => boolean = () => true,
 ): AsyncGenerator<Buffer, void> | undefined {
-  ctx.type = "json";
+  ctx.res.setHeader("Content-Type", "application/json; charset=utf-8");
   const chunks = serializeResults(results, operations);
   const bytes = returnedBytes(results);
   if (bytes > MAX_BUFFERED_VALUE_BYTES && mayStream(bytes)) {
     return inTurns(chunks);
   }
-  ctx.body = Buffer.concat([...chunks]);
+  ctx.body = Buffer.from([...chunks].join(""));
   return undefined;
 }
 
@@ -78,13 +78,13 @@ export function respondWithResults(
 function* serializeResults(
   results: OperationResult[],
   operations: Requested[],
-): Generator<Buffer, void> {
-  yield Buffer.from('{"results":[');
+): Generator<string, void> {
+  yield '{"results":[';
   for (const [index, result] of results.entries()) {
     const json = stringifyWithValue(toWireResult(result, operations[index]));
-    yield Buffer.from(index === 0 ? json : `,${json}`);
+    yield index === 0 ? json : `,${json}`;
   }
-  yield Buffer.from("]}");
+  yield "]}";
 }
 
 function returnedBytes(results: OperationResult[]): number {
@@ -95,9 +95,9 @@ function returnedBytes(results: OperationResult[]): number {
 }
 
 /** Lets other requests run after each large chunk, even if the client takes it at once. */
-async function* inTurns(chunks: Iterable<Buffer>): AsyncGenerator<Buffer, void> {
+async function* inTurns(chunks: Iterable<string>): AsyncGenerator<Buffer, void> {
   for (const chunk of chunks) {
-    yield chunk;
+    yield Buffer.from(chunk);
     if (chunk.length > LARGE_REQUEST_BYTES) {
       await nextIteration();
     }
