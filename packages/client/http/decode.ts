@@ -31,6 +31,15 @@ type KeyRead = { key: string; raw?: boolean };
 
 const DEGRADED_HEADER_NAME = DEGRADED_HEADER.toLowerCase();
 
+/** The parts of the header `Dnd-Replicas`. */
+const REPLICA_COUNTS = {
+  acked: /\backed=(\d+)/,
+  required: /\brequired=(\d+)/,
+  replicas: /\breplicas=(\d+)/,
+};
+
+const decoder = new TextDecoder();
+
 /** Whether a node has settled for less than a majority. */
 export function isDegraded({ headers }: Pick<ApiResponse, "headers">): boolean {
   return headers.get(DEGRADED_HEADER_NAME) === "true";
@@ -44,7 +53,7 @@ function markIf<T extends Degradable>(degraded: boolean | undefined, result: T):
 /** Parses a JSON body. The result is not validated against `T`. */
 function decodeJson<T>({ body }: ApiResponse, parse: (text: string) => unknown): T {
   try {
-    return parse(new TextDecoder().decode(body)) as T;
+    return parse(decoder.decode(body)) as T;
   } catch (cause) {
     throw foreignResponseError("the body is not JSON", cause);
   }
@@ -162,8 +171,8 @@ export function decodeItem<T>(
 /** Parses the headers of a write, including `Dnd-Replicas: acked=2, required=2, replicas=3`. */
 export function parseWriteHeaders({ headers }: ApiResponse): WireWriteResult {
   const replicaCounts = headers.get("dnd-replicas") ?? "";
-  const parseCount = (name: string): number | undefined => {
-    const digits = new RegExp(`\\b${name}=(\\d+)`).exec(replicaCounts)?.[1];
+  const parseCount = (name: keyof typeof REPLICA_COUNTS): number | undefined => {
+    const digits = REPLICA_COUNTS[name].exec(replicaCounts)?.[1];
     return digits === undefined ? undefined : Number(digits);
   };
 

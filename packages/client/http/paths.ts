@@ -11,7 +11,7 @@ export function keyPath(route: string, key: string): string {
     throw invalidArgument(`Cannot use the key ${JSON.stringify(key)} in the path of a URL`);
   }
 
-  return `${route}/${key.split("/").map(percentEncode).join("/")}`;
+  return `${route}/${percentEncode(key).replaceAll("%2F", "/")}`;
 }
 
 /**
@@ -26,11 +26,14 @@ export function isUnsafeInPath(key: string): boolean {
 
 /** Appends a query string to a path. */
 export function withQuery(path: string, query: Query): string {
-  const parameters = Object.entries(query)
-    .filter(([, value]) => value !== undefined)
-    .map(([name, value]) => `${name}=${percentEncode(String(value))}`);
-
-  return parameters.length === 0 ? path : `${path}?${parameters.join("&")}`;
+  let queryString = "";
+  for (const name in query) {
+    const value = query[name];
+    if (value !== undefined) {
+      queryString += `${queryString === "" ? "?" : "&"}${name}=${percentEncode(String(value))}`;
+    }
+  }
+  return path + queryString;
 }
 
 function percentEncode(text: string): string {

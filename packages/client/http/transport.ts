@@ -8,7 +8,7 @@ import {
   type DndError,
   hasCode,
 } from "@dnd/api";
-import { sleep } from "@dnd/async";
+import { onAbort, sleep } from "@dnd/async";
 import { ClusterClock } from "./cluster_clock.ts";
 import { isDegraded } from "./decode.ts";
 import { Call } from "./failover/call.ts";
@@ -73,6 +73,8 @@ export class Transport {
     this.defaultLevel = consistency;
     this.reportDegraded = options.reportDegraded ?? (() => {});
     this.closing = this.#closer.signal;
+    // This keeps the signal's listener in place, which each lone call would otherwise add again.
+    onAbort(this.closing, () => http.close());
 
     const get: Get = (url, signal, { channel = 0, needsNewConnection = false } = {}) => {
       const request = { method: "GET", headers: this.#headers(), body: undefined, signal };
@@ -84,7 +86,6 @@ export class Transport {
   /** Aborts all pending requests. Later requests fail with the code `closed`. */
   close(): void {
     this.#closer.abort();
-    this.#options.http.close();
   }
 
   /** Waits for `delayMs`. Resolves early if the transport closes or the signal aborts. */

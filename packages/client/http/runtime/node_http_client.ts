@@ -2,7 +2,7 @@
 // and does not block port 6000. Its modules are looked up instead of imported, so that bundlers
 // for browsers never see them. That rules out undici, which has to be imported, and whose loading
 // would also slow down every short command.
-import type { Agent, ClientRequest, IncomingMessage } from "node:http";
+import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from "node:http";
 import type { AgentOptions } from "node:https";
 import type { Readable } from "node:stream";
 import { DndError, hasCode, invalidArgument } from "@dnd/api";
@@ -47,6 +47,15 @@ export interface TlsOptions {
   key?: string | Uint8Array | undefined;
 }
 
+/** Each node has its own pool, so that failed checks of one close no connections to another. */
+interface Origin extends Pick<RequestOptions, "hostname" | "port"> {
+  http: {
+    request(options: RequestOptions): ClientRequest;
+    Agent: new (options: AgentOptions) => Agent;
+  };
+  pool: Agent;
+}
+
 const runtime = (globalThis as { process?: Partial<NodeJS.Process> }).process;
 
 /** Whether the runtime provides the modules of Node.js, as Deno and Bun also do. */
@@ -64,7 +73,7 @@ export function isNodeJs(): boolean {
 export function createNodeHttpClient(options: TlsOptions & { inOrder?: boolean }): HttpClient {
   const { ca, cert, key, inOrder } = options;
   checkClientCertificate({ cert, key });
-  const agents = new Map<string, Agent>();
+  const origins = new Map<string, Origin>();
   const agentOptions: AgentOptions = {
     ...({ ca, cert, key } as AgentOptions),
     keepAlive: true,
@@ -76,22 +85,31 @@ export function createNodeHttpClient(options: TlsOptions & { inOrder?: boolean }
   let usedAt = Date.now();
   let resuming: Promise<void> | undefined;
 
+  function createOrigin(text: string): Origin {
+    const url = new URL(text);
+    const moduleName = url.protocol === "https:" ? "node:https" : "node:http";
+    const http = process.getBuiltinModule(moduleName as "node:https");
+    const { hostname, port } = process.getBuiltinModule("node:url").urlToHttpOptions(url);
+    return { http, hostname, port, pool: new http.Agent(agentOptions) };
+  }
+
   function send(url: string, httpRequest: HttpRequest): Promise<HttpResponse> {
     const { method, body, signal, needsNewConnection, connectTimeoutMs = Infinity } = httpRequest;
     const startedAt = performance.now();
-    const moduleName = url.startsWith("https:") ? "node:https" : "node:http";
-    const http = process.getBuiltinModule(moduleName as "node:https");
-    // Each node has its own agent, so that failed checks of one close no connections to another.
-    const origin = url.slice(0, url.indexOf("/", "https://".length));
-    const pool = agents.getOrInsertComputed(origin, () => new http.Agent(agentOptions));
+    // The path is percent-encoded already, so only the origin is parsed, and only once.
+    const pathStart = url.indexOf("/", "https://".length);
+    const origin = url.slice(0, pathStart);
+    const { http, hostname, port, pool } = origins.getOrInsertComputed(origin, createOrigin);
     const agent = needsNewConnection ? new http.Agent({ ...agentOptions, keepAlive: false }) : pool;
 
     return new Promise((resolve, reject) => {
       signal.throwIfAborted();
-      const headers = headersOf(httpRequest);
-      const request = http.request(url, {
+      const request = http.request({
+        hostname,
+        port,
+        path: url.slice(pathStart),
         method,
-        headers,
+        headers: headersOf(httpRequest),
         agent,
         ...connectOptions(connectTimeoutMs),
       });
@@ -130,7 +148,7 @@ export function createNodeHttpClient(options: TlsOptions & { inOrder?: boolean }
    */
   async function discardStaleConnections(pauseMs: number): Promise<void> {
     if (pauseMs > IDLE_TIMEOUT_MS) {
-      agents.forEach(closeIdleConnections);
+      origins.forEach(({ pool }) => closeIdleConnections(pool));
     }
 
     await nextPoll();
@@ -150,7 +168,7 @@ export function createNodeHttpClient(options: TlsOptions & { inOrder?: boolean }
       return resuming === undefined ? send(url, request) : resuming.then(() => send(url, request));
     },
     close() {
-      agents.forEach((agent) => agent.destroy());
+      origins.forEach(({ pool }) => pool.destroy());
     },
   };
 }
@@ -242,11 +260,21 @@ function toHttpResponse(response: IncomingMessage): HttpResponse {
         const chunks: Buffer[] = [];
         const body = decodedBody(response);
         body.on("error", reject).on("data", (chunk: Buffer) => chunks.push(chunk));
-        // The copy has its own memory, whereas a `Buffer` may be part of a shared pool.
-        body.on("end", () => resolve(new Uint8Array(Buffer.concat(chunks))));
+        body.on("end", () => resolve(concatenate(chunks)));
       }),
     chunks: () => readChunks(decodedBody(response)),
   };
+}
+
+/** Unlike that of `Buffer.concat`, the result has its own memory, and is no part of a pool. */
+function concatenate(chunks: readonly Buffer[]): Uint8Array<ArrayBuffer> {
+  const bytes = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0));
+  let offset = 0;
+  for (const chunk of chunks) {
+    bytes.set(chunk, offset);
+    offset += chunk.length;
+  }
+  return bytes;
 }
 
 /** Yields all that has arrived even if the body is cut off, because its end may give the reason. */
