@@ -22,7 +22,13 @@ export function quote(argument: Buffer, maxBytes: number = MAX_QUOTED_BYTES): st
 
 /** Returns the name of a command or an option in lowercase. */
 export function toKeyword(argument: Buffer): string {
-  return argument.toString("latin1", 0, MAX_QUOTED_BYTES).toLowerCase();
+  // Keywords are so short that a loop is faster than `toString`.
+  const length = Math.min(argument.length, MAX_QUOTED_BYTES);
+  let keyword = "";
+  for (let index = 0; index < length; index++) {
+    keyword += String.fromCharCode(argument[index] ?? 0);
+  }
+  return keyword.toLowerCase();
 }
 
 /** Groups an even number of arguments. */
