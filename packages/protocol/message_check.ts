@@ -1,5 +1,5 @@
 // The generated encoders convert whatever they are given. They read a string in a `bytes` field as
-// base64, and write "false" as true. Their `verify` methods accept such a string too, and a
+// base64, and write "false" as true. The `verify` of protobufjs accepts such a string too, and a
 // negative number in an unsigned field, so this module checks messages against the schema instead.
 import { FIELD_TYPES } from "./generated/fields.ts";
 

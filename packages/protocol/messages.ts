@@ -11,8 +11,8 @@ export type MessageName = {
 }[keyof Schema];
 
 /**
- * Every message by name, as `decode` returns it. 64-bit integers are numbers. An `optional` or
- * oneof field is `undefined` when absent, and any other field has its default value.
+ * Every message by name, as `decode` returns it. 64-bit integers are numbers. An `optional`
+ * field is `undefined` when absent, and any other field has its default value.
  */
 export type Messages = { [Name in MessageName]: PlainValue<InstanceType<Schema[Name]>> };
 

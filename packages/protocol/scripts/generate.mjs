@@ -3,14 +3,15 @@
 //     npx nx run protocol:generate       writes the files
 //     npx nx run protocol:schema-check   fails if they are out of date; part of `npm run lint`
 //
-// pbjs emits JavaScript and pbts emits a declaration file, but tsc copies neither to dist. Both are
-// therefore saved as TypeScript, so that building the package needs no step other than tsc.
+// The codecs are JavaScript and pbts emits a declaration file, but tsc copies neither to dist. Both
+// are therefore saved as TypeScript, so that building the package needs no step other than tsc.
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs, promisify } from "node:util";
+import { emitCodecs } from "./emit_codecs.mjs";
 
 const require = createRequire(new URL("../../../tools/on_demand/protobuf/", import.meta.url));
 const cli = require("protobufjs-cli");
@@ -26,9 +27,24 @@ const pbts = promisify(cli.pbts.main);
 const fileNames = await readdir(join(PROTO_ROOT, "dnd/v1"));
 const files = fileNames.sort().map((name) => join(PROTO_ROOT, "dnd/v1", name));
 
-/** Returns the static ES module that pbjs generates for the schema. */
-async function compileSchema(extraFlags) {
-  return pbjs([
+/** Returns the messages of the schema, in the form that `emitCodecs` takes. */
+async function parseMessages() {
+  const schema = JSON.parse(await pbjs(["--target=json", `--path=${PROTO_ROOT}`, ...files]));
+  const definitions = schema.nested.dnd.nested.v1.nested;
+  const toField = ([name, { id, type, rule, options }]) => ({
+    name,
+    id,
+    type: definitions[type]?.values ? "enum" : type,
+    label: options?.proto3_optional ? "optional" : (rule ?? "implicit"),
+  });
+
+  return Object.entries(definitions)
+    .filter(([, { fields }]) => fields !== undefined)
+    .map(([name, { fields }]) => ({ name, fields: Object.entries(fields).map(toField) }));
+}
+
+async function generateTypes() {
+  const source = await pbjs([
     "--target=static-module",
     "--wrap=esm",
     "--root=dnd",
@@ -36,29 +52,16 @@ async function compileSchema(extraFlags) {
     "--alt-comment",
     "--force-number",
     "--null-semantics",
+    "--no-convert",
     "--no-create",
+    "--no-decode",
     "--no-delimited",
+    "--no-encode",
     "--no-service",
     "--no-typeurl",
     "--no-verify",
-    ...extraFlags,
     ...files,
   ]);
-}
-
-async function generateCodecs() {
-  const source = await compileSchema(["--no-comments"]);
-
-  // The banner replaces the lint directive, and `isolatedDeclarations` requires typed exports.
-  const annotated = source
-    .replace(/^\/\*eslint-disable.*\n/, "")
-    .replace("export const dnd =", "export const dnd: { v1: Record<string, unknown> } =")
-    .replace(/export \{\s*\$root as default\s*\};/, "");
-  return `${BANNER}// @ts-nocheck\n${annotated.trimEnd()}\n`;
-}
-
-async function generateTypes() {
-  const source = await compileSchema(["--no-encode", "--no-decode", "--no-convert"]);
 
   // pbts reads the JSDoc comments of a file.
   const directory = await mkdtemp(join(tmpdir(), "dnd-protocol-"));
@@ -78,26 +81,21 @@ async function generateTypes() {
 }
 
 /** Lists the type of every field, for `checkMessage`. A repeated field's type ends in `[]`. */
-async function generateFields() {
-  const schema = JSON.parse(await pbjs(["--target=json", `--path=${PROTO_ROOT}`, ...files]));
-  const definitions = schema.nested.dnd.nested.v1.nested;
-  const typeOf = ({ type, rule }) =>
-    (definitions[type]?.values ? "enum" : type) + (rule === "repeated" ? "[]" : "");
-
-  const lines = Object.entries(definitions)
-    .filter(([, { fields }]) => fields !== undefined)
-    .map(([name, { fields }]) => {
-      const types = Object.entries(fields).map(([field, each]) => `${field}: "${typeOf(each)}"`);
-      return `  ${name}: { ${types.join(", ")} },\n`;
-    });
+function generateFields(messages) {
+  const describe = ({ name, type, label }) =>
+    `${name}: "${type}${label === "repeated" ? "[]" : ""}"`;
+  const lines = messages.map(
+    ({ name, fields }) => `  ${name}: { ${fields.map(describe).join(", ")} },\n`,
+  );
   const declaration = "export const FIELD_TYPES: Record<string, Record<string, string>>";
   return `${BANNER}${declaration} = {\n${lines.join("")}};\n`;
 }
 
 const { values: flags } = parseArgs({ options: { check: { type: "boolean" } } });
+const messages = await parseMessages();
 const outputs = {
-  "codecs.ts": await generateCodecs(),
-  "fields.ts": await generateFields(),
+  "codecs.ts": `${BANNER}// @ts-nocheck\n${emitCodecs(messages)}`,
+  "fields.ts": generateFields(messages),
   "types.ts": await generateTypes(),
 };
 
