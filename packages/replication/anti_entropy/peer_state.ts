@@ -12,9 +12,9 @@ const MAX_RPC_TIMEOUT_MS = 4 * RPC_TIMEOUT_MS;
 export const FRUITLESS_REPAIR_BACKOFF_MS = 60_000;
 
 /**
- * A session with nothing to repair delays the next routine one by this multiple of its duration.
- * The heartbeats of a joining or busy peer always differ, and the digests for all its peers' cycles
- * would fill a narrow link. On a fast link, the delay is shorter than a cycle.
+ * A session with nothing to repair is *idle*. It delays the next routine one by this multiple of its
+ * duration, and each further idle session doubles the delay. The heartbeats of a joining or busy
+ * peer always differ, and a session in every cycle would waste the CPU, and fill a narrow link.
  */
 const IDLE_SESSION_SPACING = 10;
 const MAX_IDLE_SESSION_SPACING_MS = 10_000;
@@ -55,6 +55,8 @@ export interface PeerState {
   lastStartedAt: number;
   /** When the next routine session may begin. */
   routineDueAt: number;
+  /** The delay that the last routine session has imposed on the next. 0 unless it was idle. */
+  spacingMs: number;
   /** The timeout for the RPCs of the next session. */
   timeoutMs: number;
   /** By partition. Has no entry for a partition with nothing to remember. */
@@ -67,6 +69,7 @@ export function newPeerState(): PeerState {
     agreement: "never-synced",
     lastStartedAt: 0,
     routineDueAt: 0,
+    spacingMs: 0,
     timeoutMs: RPC_TIMEOUT_MS,
     histories: new Map(),
   };
@@ -133,10 +136,10 @@ export function recordSuccess(
     );
     state.agreement = hasDueRepairs ? "may-differ" : "settled";
 
-    if (!session.hasBacklog && !outcomes.some(({ hasMovedEntries }) => hasMovedEntries)) {
-      const spacingMs = IDLE_SESSION_SPACING * session.durationMs;
-      state.routineDueAt = startedAt + Math.min(spacingMs, MAX_IDLE_SESSION_SPACING_MS);
-    }
+    const isIdle = !session.hasBacklog && !outcomes.some(({ hasMovedEntries }) => hasMovedEntries);
+    const spacingMs = Math.max(IDLE_SESSION_SPACING * session.durationMs, 2 * state.spacingMs);
+    state.spacingMs = isIdle ? Math.min(spacingMs, MAX_IDLE_SESSION_SPACING_MS) : 0;
+    state.routineDueAt = startedAt + state.spacingMs;
   } else if (state.agreement === "never-synced") {
     state.agreement = "may-differ";
   }

@@ -102,4 +102,13 @@ describe("The timing of repair sessions", () => {
     });
     expect(delays).to.deep.equal([1_000, 10_000]);
   });
+
+  it("doubles the spacing after each idle session, until one has work", () => {
+    const state = newPeerState();
+    const delays = [false, false, false, false, true, false].map((hasBacklog) => {
+      recordSuccess(state, [], { isRoutine: true, hasBacklog, durationMs: 200 });
+      return state.routineDueAt;
+    });
+    expect(delays).to.deep.equal([2_000, 4_000, 8_000, 10_000, 0, 2_000]);
+  });
 });
