@@ -30,12 +30,12 @@ const RESERVE_STEP_BYTES = 4 * MIB;
 const MIN_OPEN_BYTES = 4 * MIB;
 
 /**
- * Measuring the free space for every commit is slow. A commit reuses a measurement that showed more
- * than `AMPLE_BYTES` and is younger than `MAX_AGE_FOR_COMMIT_MS`, because the store cannot write
- * that much in so short a time.
+ * Measuring the free space for every commit is slow. A commit reuses a measurement that is younger
+ * than `MAX_AGE_FOR_COMMIT_MS`, while it exceeds the bytes written since by `AMPLE_BYTES`. That
+ * margin is for compactions and for other programs.
  */
 const AMPLE_BYTES = 1024 * MIB;
-const MAX_AGE_FOR_COMMIT_MS = 100;
+const MAX_AGE_FOR_COMMIT_MS = 1_000;
 
 /**
  * Background tasks reuse such a measurement for longer. If the disk fills up in the meantime, the
@@ -55,7 +55,8 @@ export class DiskSpace {
   /** The size of the reserve file. Undefined if it is unknown. */
   #reserveBytes: number | undefined;
   readonly #resizes = new Semaphore(1);
-  #lastAmple: { availableBytes: number; measuredAt: number } | undefined;
+  /** The last measurement, minus what has been written since. */
+  #measurement: { availableBytes: number; measuredAt: number } | undefined;
 
   constructor(directory: string, sizes: Sizes, isDatabaseClosed: () => boolean) {
     this.#sizes = sizes;
@@ -64,12 +65,12 @@ export class DiskSpace {
     this.#reserveFile = join(directory, RESERVE_FILE);
   }
 
-  /** The last measurement, if it showed plenty of space and is recent enough for its user. */
+  /** The last measurement, if it leaves plenty of space and is recent enough for its user. */
   recentAmpleBytes(user: "commit" | "background"): number | undefined {
-    const last = this.#lastAmple;
+    const last = this.#measurement;
     const maxAgeMs = user === "commit" ? MAX_AGE_FOR_COMMIT_MS : MAX_AGE_FOR_BACKGROUND_MS;
     const isRecent = last !== undefined && performance.now() - last.measuredAt < maxAgeMs;
-    return isRecent ? last.availableBytes : undefined;
+    return isRecent && last.availableBytes > AMPLE_BYTES ? last.availableBytes : undefined;
   }
 
   get estimatedDataBytes(): number {
@@ -78,6 +79,9 @@ export class DiskSpace {
 
   recordWrite(bytes: number): void {
     this.#estimatedDataBytes += bytes;
+    if (this.#measurement !== undefined) {
+      this.#measurement.availableBytes -= bytes;
+    }
   }
 
   /** Corrects the estimated size. Only an empty log shrinks the reserve, as sizes fluctuate. */
@@ -86,7 +90,7 @@ export class DiskSpace {
     this.#estimatedDataBytes = Math.min(Math.max(this.#estimatedDataBytes, bytes), maxBytes);
     if (isLogEmpty) {
       this.#peakDataBytes = bytes;
-      this.#lastAmple = undefined;
+      this.#measurement = undefined;
     }
   }
 
@@ -107,8 +111,7 @@ export class DiskSpace {
     }
 
     const availableBytes = Math.max(freeBytes - growthBytes - headroomBytes, 0);
-    this.#lastAmple =
-      availableBytes > AMPLE_BYTES ? { availableBytes, measuredAt: performance.now() } : undefined;
+    this.#measurement = { availableBytes, measuredAt: performance.now() };
     return availableBytes;
   }
 

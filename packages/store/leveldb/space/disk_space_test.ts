@@ -385,6 +385,19 @@ describeWithBothReadPaths("A map on a full disk @slow", () => {
     }
   });
 
+  it("counts its own writes against a measurement that commits reuse", async () => {
+    resize(16_000);
+    mkdirSync(mapDirectory);
+    const space = new DiskSpace(mapDirectory, sizesFor(0), () => false);
+    const availableBytes = await space.measure();
+
+    space.recordWrite(MIB);
+    expect(space.recentAmpleBytes("background")).to.equal(availableBytes - MIB);
+
+    space.recordWrite(availableBytes - 100 * MIB);
+    expect(space.recentAmpleBytes("commit")).to.equal(undefined);
+  });
+
   it("has a reserve whenever it accepts values", async () => {
     const sizes = { ...sizesFor(0), maxReserveBytes: 60 * MIB, headroomBytes: 90 * MIB };
     const space = new DiskSpace(mountPoint, sizes, () => false);
