@@ -67,15 +67,16 @@ export function checkEntry(entry: Entry): void {
     throw new DndError("invalid-entry", `Cannot merge ${String(entry)}: expected an entry`);
   }
 
-  const { key, version, expiresAt, receivedAt } = entry;
+  const { key, version, value, contentType, expiresAt, receivedAt } = entry;
   if (typeof key === "string" && isInternalKey(key)) {
-    const owner = isRecordKey(ownerOf(key)) ? "a transaction" : ownerOf(key);
-    checkContent({ ...entry, key: owner }, MAX_INTERNAL_VALUE_BYTES);
+    const owner = ownerOf(key);
+    const name = isRecordKey(owner) ? "a transaction" : owner;
+    checkContent({ key: name, value, contentType }, MAX_INTERNAL_VALUE_BYTES);
     if (!key.isWellFormed()) {
       const message = `Invalid key ${JSON.stringify(key)}: expected well-formed text`;
       throw new DndError("invalid-key", message);
     }
-  } else if (typeof key !== "string" || !isRecordKey(key) || entry.value !== undefined) {
+  } else if (typeof key !== "string" || !isRecordKey(key) || value !== undefined) {
     // The record of a transaction may have only a tombstone.
     checkContent(entry);
   }

@@ -170,8 +170,15 @@ export function baseTime(version: string): number {
 
 /** Checks an untrusted version. Stamps from 2200 onwards are rejected, as they would always win. */
 export function isVersion(text: string): boolean {
-  const stamps = [firstStamp(text), secondStamp(text), lastStamp(text)];
-  return VERSION_PATTERN.test(text) && stamps.every((stamp) => stamp < MAX_TIME);
+  if (!VERSION_PATTERN.test(text)) {
+    return false;
+  }
+  for (let start = 0; start < text.length; start += STAMP_LENGTH) {
+    if (text.slice(start, start + TIME_DIGITS) >= MAX_TIME) {
+      return false;
+    }
+  }
+  return true;
 }
 
 /** Formats a number in zero-padded base 36, so that the strings sort in numeric order. */

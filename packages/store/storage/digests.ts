@@ -19,15 +19,21 @@ import {
 } from "@dnd/protocol";
 import { addToCounts, emptyCounts, kindOf, type RecordCounts } from "../model/header.ts";
 
-const HASH_HEX_DIGITS = 16;
 const COUNT_WORDS = 3;
+
+const hashBytes = new DataView(new ArrayBuffer(BigUint64Array.BYTES_PER_ELEMENT));
 
 /** Digests that cover every key of a map. Commits update them for as long as its epoch lasts. */
 export type CompleteDigests = Pick<Digests, "partitions" | "bucketsOf">;
 
 /** Returns what one version of a key contributes to a digest. */
 export function hashOfVersion({ key, version }: KeyVersion): bigint {
-  return BigInt(`0x${hash("sha1", version + key).slice(0, HASH_HEX_DIGITS)}`);
+  // Take the hash as text. Allocating a buffer, or parsing hex, costs as much as the hash itself.
+  const text = hash("sha1", version + key, "binary");
+  for (let index = 0; index < hashBytes.byteLength; index++) {
+    hashBytes.setUint8(index, text.charCodeAt(index));
+  }
+  return hashBytes.getBigUint64(0);
 }
 
 /** The partition and bucket digests of a set of entries. */
