@@ -13,8 +13,17 @@ export const BUCKET_COUNT: number = PARTITION_COUNT * BUCKETS_PER_PARTITION;
 /** The number of scan positions in a bucket. */
 export const POSITIONS_PER_BUCKET: number = 2 ** 32;
 
-/** Each layer of a request asks for the same key in turn, and encoding it takes a native call. */
-const latest = { key: "", bucket: 0 };
+/**
+ * The buckets of recent keys. Each step of a batch asks for the same keys again, and encoding a key
+ * for its hash takes a native call. A key replaces the one in its slot, because inserting it into a
+ * `Map` would cost more than the hash.
+ */
+const RECENT_SLOT_COUNT = 256;
+const recentKeys = new Array<string | undefined>(RECENT_SLOT_COUNT).fill(undefined);
+const recentBuckets = new Uint16Array(RECENT_SLOT_COUNT);
+
+/** How many characters choose a key's slot. They are its last, as keys tend to share a prefix. */
+const SLOT_CHARACTERS = 4;
 
 /**
  * Returns the bucket of a key, from 0 to 65,535, as {@linkcode hashKey} computes it. Buckets are
@@ -22,15 +31,28 @@ const latest = { key: "", bucket: 0 };
  * is in the bucket of its owner, and a record in the partition that it names.
  */
 export function bucketOf(key: string): number {
-  if (key !== latest.key) {
-    const owner = ownerOf(key);
-    latest.bucket = isRecordKey(owner)
-      ? (partitionOfRecord(owner) % PARTITION_COUNT) * BUCKETS_PER_PARTITION +
-        (hashKey(owner) % BUCKETS_PER_PARTITION)
-      : hashKey(owner);
-    latest.key = key;
+  const slot = recentSlotOf(key);
+  if (recentKeys[slot] !== key) {
+    recentBuckets[slot] = bucketOfOwner(ownerOf(key));
+    recentKeys[slot] = key;
   }
-  return latest.bucket;
+  return recentBuckets[slot] as number;
+}
+
+function recentSlotOf(key: string): number {
+  let slot = key.length;
+  for (let index = Math.max(key.length - SLOT_CHARACTERS, 0); index < key.length; index++) {
+    slot = (31 * slot + key.charCodeAt(index)) % RECENT_SLOT_COUNT;
+  }
+  return slot;
+}
+
+function bucketOfOwner(owner: string): number {
+  if (!isRecordKey(owner)) {
+    return hashKey(owner);
+  }
+  const partition = partitionOfRecord(owner) % PARTITION_COUNT;
+  return partition * BUCKETS_PER_PARTITION + (hashKey(owner) % BUCKETS_PER_PARTITION);
 }
 
 /**

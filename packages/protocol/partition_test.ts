@@ -1,4 +1,4 @@
-import { MAX_KEY_BYTES } from "@dnd/api";
+import { hashKey, MAX_KEY_BYTES } from "@dnd/api";
 import { expect } from "chai";
 import { internalKey } from "./internal_key.ts";
 import {
@@ -37,6 +37,12 @@ describe("the partition function", () => {
     for (const owner of ["user1", "redis/0/user1", "é".repeat(MAX_KEY_BYTES / 2)]) {
       expect(bucketOf(internalKey("p", owner))).to.equal(bucketOf(owner));
     }
+  });
+
+  it("tells apart keys that end alike, however often they alternate", () => {
+    const keys = ["a/name", "b/name", "b/name", "a/name"];
+
+    expect(keys.map(bucketOf)).to.deep.equal(keys.map(hashKey));
   });
 
   it("gives a key the scan position that SPEC.md states", () => {
