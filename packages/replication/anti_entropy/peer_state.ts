@@ -19,6 +19,9 @@ export const FRUITLESS_REPAIR_BACKOFF_MS = 60_000;
 const IDLE_SESSION_SPACING = 10;
 const MAX_IDLE_SESSION_SPACING_MS = 10_000;
 
+/** The doubling starts over if no routine session was needed for this long. */
+const QUIET_MS = 60_000;
+
 /**
  * - `silent`: the peer has not responded yet, or has missed the last heartbeat
  * - `responding`: the last heartbeat or session has reached the peer
@@ -137,12 +140,18 @@ export function recordSuccess(
     state.agreement = hasDueRepairs ? "may-differ" : "settled";
 
     const isIdle = !session.hasBacklog && !outcomes.some(({ hasMovedEntries }) => hasMovedEntries);
-    const spacingMs = Math.max(IDLE_SESSION_SPACING * session.durationMs, 2 * state.spacingMs);
-    state.spacingMs = isIdle ? Math.min(spacingMs, MAX_IDLE_SESSION_SPACING_MS) : 0;
+    state.spacingMs = isIdle ? spacingAfterIdleSession(state, session.durationMs) : 0;
     state.routineDueAt = startedAt + state.spacingMs;
   } else if (state.agreement === "never-synced") {
     state.agreement = "may-differ";
   }
+}
+
+function spacingAfterIdleSession(state: PeerState, durationMs: number): number {
+  const wasQuiet = state.lastStartedAt - state.routineDueAt >= QUIET_MS;
+  const doubledMs = wasQuiet ? 0 : 2 * state.spacingMs;
+  const spacingMs = Math.max(IDLE_SESSION_SPACING * durationMs, doubledMs);
+  return Math.min(spacingMs, MAX_IDLE_SESSION_SPACING_MS);
 }
 
 /** Returns the history of a partition after a session that began at `now`. */

@@ -111,4 +111,10 @@ describe("The timing of repair sessions", () => {
     });
     expect(delays).to.deep.equal([2_000, 4_000, 8_000, 10_000, 0, 2_000]);
   });
+
+  it("returns to a short spacing after a minute without sessions", () => {
+    const state = { ...newPeerState(), spacingMs: 10_000, lastStartedAt: 60_000 };
+    recordSuccess(state, [], { isRoutine: true, hasBacklog: false, durationMs: 10 });
+    expect(state.routineDueAt).to.equal(60_100);
+  });
 });
