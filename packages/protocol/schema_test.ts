@@ -72,7 +72,7 @@ describe("the protobuf schema", () => {
     expect(unmarked.map((field) => field.fullName)).to.deep.equal([]);
   });
 
-  it("has codecs that agree with those that protobufjs derives from it", () => {
+  it("has codecs that agree with those that protobufjs derives from it", async () => {
     for (const type of messages) {
       const name = type.name as MessageName;
       const agrees = (first: object, second: object) => {
@@ -83,7 +83,7 @@ describe("the protobuf schema", () => {
         expect(Buffer.concat([encode(name, first), encode(name, second)])).to.deep.equal(bytes);
         expect(decode(name, bytes)).to.deep.equal(expected);
       };
-      fc.assert(fc.property(anyMessage(type), anyMessage(type), agrees), { numRuns: 20 });
+      await fc.assert(fc.property(anyMessage(type), anyMessage(type), agrees), { numRuns: 20 });
     }
   });
 });

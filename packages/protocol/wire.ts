@@ -3,7 +3,7 @@ import protobuf, { type Long, type Reader, type Writer } from "protobufjs/minima
 
 export interface Codec {
   encode: (message: unknown, writer: Writer) => Writer;
-  /** Reads up to `reader.len`, into `message` if there is one. `depth` counts the outer messages. */
+  /** Reads up to `reader.len`, into `message` if given. `depth` counts the outer messages. */
   decode: (reader: Reader, depth: number, message?: object) => object;
 }
 

@@ -12,9 +12,9 @@ const MAX_RPC_TIMEOUT_MS = 4 * RPC_TIMEOUT_MS;
 export const FRUITLESS_REPAIR_BACKOFF_MS = 60_000;
 
 /**
- * A session with nothing to repair is *idle*. It delays the next routine one by this multiple of its
- * duration, and each further idle session doubles the delay. The heartbeats of a joining or busy
- * peer always differ, and a session in every cycle would waste the CPU, and fill a narrow link.
+ * A session with nothing to repair is *idle*. It delays the next routine one by this multiple of
+ * its duration, and each further idle session doubles the delay. The heartbeats of a joining or
+ * busy peer always differ. A session in every cycle would waste the CPU, and fill a narrow link.
  */
 const IDLE_SESSION_SPACING = 10;
 const MAX_IDLE_SESSION_SPACING_MS = 10_000;
