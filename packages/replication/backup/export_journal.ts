@@ -8,17 +8,26 @@
 //     shows no transaction that has written any other key, because a transaction is decided before
 //     a key shows it. A long export repeats this step, because a journal has a limited span.
 //  3. Read the changed keys again. That may show still later transactions in part, which
-//     roll_forward.ts completes from a last journal, as it does for a snapshot.
+//     roll_forward.ts completes from the journal, as it does for a snapshot.
+//
+// The three steps read the same journal, unless the export is long. Beginning one costs a pin and a
+// scan of all records, however few keys the export has.
 //
 // The entries of step 2 cannot serve as the corrections. The list may have a later write or delete
 // of their keys, and to know that, the export would have to remember every key that it has listed.
 import type { Decision, Entry, JournalPage } from "@dnd/protocol";
-import { ballotOf, compareVersions, isLive, versionTime } from "@dnd/store/replica";
+import {
+  assertInvariant,
+  ballotOf,
+  compareVersions,
+  isLive,
+  versionTime,
+} from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { Strict } from "../coordinator/policy/strict.ts";
 import { entriesOf } from "../paxos/transaction.ts";
 import { toClientEntry, toEntry } from "../replica/replica.ts";
-import { beginJournal, type EndedRecords, JOURNAL_SPAN_MS, readJournal } from "./journal.ts";
+import { beginJournal, type EndedRecords, JOURNAL_SPAN_MS, readPages } from "./journal.ts";
 import { rollForward } from "./roll_forward.ts";
 
 const FOLLOW_INTERVAL_MS = JOURNAL_SPAN_MS / 5;
@@ -32,20 +41,20 @@ export interface ExportJournalOptions {
   signal: AbortSignal;
 }
 
-/** The start of a journal, which can be read once. */
+/** The start of a journal. Each reading has the transactions from then until that reading. */
 interface Start {
   startedAt: number;
   ended: EndedRecords;
 }
 
-/** Finds the corrections of one export. Its methods throw as `readJournal` does. */
+/** Finds the corrections of one export. Its methods throw as `readPages` does. */
 export class ExportJournal {
   readonly #context: NodeContext;
   readonly #options: ExportJournalOptions;
   /** For each key that transactions have written, the newest version that is accounted for. */
   readonly #versions = new Map<string, string>();
   readonly #changedKeys = new Set<string>();
-  readonly #unread = new Set<Start>();
+  #start: Start | undefined;
 
   constructor(context: NodeContext, options: ExportJournalOptions) {
     this.#context = context;
@@ -54,15 +63,15 @@ export class ExportJournal {
 
   /** Call it before the first page of the list, and then between its pages. */
   async follow(): Promise<void> {
-    const [start] = this.#unread;
-    if (start === undefined) {
-      await this.#noteChanges(await this.#begin());
+    const earlier = this.#start;
+    if (earlier === undefined) {
+      this.#start = await this.#begin();
+      await this.#noteChanges(this.#start);
       this.#changedKeys.clear();
-      await this.#begin();
-    } else if (this.#context.map.clock.now() - start.startedAt > FOLLOW_INTERVAL_MS) {
+    } else if (this.#context.map.clock.now() - earlier.startedAt > FOLLOW_INTERVAL_MS) {
       // Begin the next journal first, or a transaction could end between the two.
-      await this.#begin();
-      await this.#noteChanges(start);
+      this.#start = await this.#begin();
+      await this.#noteChanges(earlier).finally(() => earlier.ended[Symbol.dispose]());
     }
   }
 
@@ -71,10 +80,9 @@ export class ExportJournal {
    * its key. One without a value says that the key is absent.
    */
   async *corrections(): AsyncGenerator<Entry, void> {
-    const [earlier] = [...this.#unread] as [Start];
-    // `rollForward` reads the last journal twice.
-    const last = [await this.#begin(), await this.#begin()];
-    await this.#noteChanges(earlier);
+    const start = this.#start;
+    assertInvariant(start !== undefined, "an export follows the journal before it lists");
+    await this.#noteChanges(start);
     if (this.#changedKeys.size === 0) {
       return;
     }
@@ -82,8 +90,8 @@ export class ExportJournal {
     yield* this.#readChangedKeys();
 
     // A replica that has missed the end of a transaction lists it for longer than the others do, so
-    // the last journal can be the first to have an old one. The list has its entries or later ones.
-    const oldest = (last[0] as Start).startedAt - JOURNAL_SPAN_MS / 2;
+    // a late reading can be the first to have an old one. The list has its entries or later ones.
+    const oldest = start.startedAt - JOURNAL_SPAN_MS / 2;
     const isRecent = ({ version }: Entry) => versionTime(ballotOf(version)) >= oldest;
     const missing: Entry[] = [];
     await rollForward(
@@ -91,38 +99,29 @@ export class ExportJournal {
         versionsOf: async (keys) => keys.map((key) => this.#versions.get(key)),
         write: async (entries) => entries.filter(isRecent).forEach((entry) => missing.push(entry)),
       },
-      // Also skip what the earlier journal has skipped. If this node has handed a record off since,
-      // the last journal would have it, and its entries would undo the later writes of their keys.
-      () => this.#read(last.pop() as Start, earlier.ended),
+      () => this.#read(start),
     );
     yield* missing.map((entry) => this.#toCorrection(entry));
   }
 
   [Symbol.dispose](): void {
-    this.#unread.forEach(({ ended }) => ended[Symbol.dispose]());
+    this.#start?.ended[Symbol.dispose]();
   }
 
   async #begin(): Promise<Start> {
     const startedAt = Math.floor(this.#context.map.clock.now());
-    const start = { startedAt, ended: await beginJournal(this.#context) };
-    this.#unread.add(start);
-    return start;
+    return { startedAt, ended: await beginJournal(this.#context) };
   }
 
-  /** Yields a journal without the keys that lack the prefix, and without some records. */
-  async *#read(
-    start: Start,
-    skipped: ReadonlySet<string> = new Set(),
-  ): AsyncGenerator<JournalPage, void> {
+  /** Yields a journal without the keys that lack the prefix. */
+  async *#read(start: Start): AsyncGenerator<JournalPage, void> {
     const { prefix, signal } = this.#options;
-    const ended = Object.assign(start.ended.union(skipped), { pin: start.ended.pin });
-    const options = { ...start, ended, r: "quorum", isPartial: false, signal } as const;
+    const options = { ...start, r: "quorum", isPartial: false, signal } as const;
     const narrow = ({ keys }: Decision) => ({
       keys: keys.filter(({ key }) => key.startsWith(prefix)),
     });
 
-    this.#unread.delete(start);
-    for await (const page of readJournal(this.#context, options)) {
+    for await (const page of readPages(this.#context, options)) {
       yield { ...page, decisions: page.decisions.map(narrow) };
     }
   }

@@ -101,7 +101,8 @@ export async function* readJournal(
   }
 }
 
-async function* readPages(
+/** Like {@linkcode readJournal}, but keeps the pin, so that the journal can be read again. */
+export async function* readPages(
   context: NodeContext,
   { r, startedAt, isPartial, ended, signal }: JournalOptions,
 ): AsyncGenerator<JournalPage, void> {

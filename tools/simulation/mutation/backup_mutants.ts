@@ -233,8 +233,8 @@ export const BACKUP_MUTANTS: Record<string, Mutant> = {
   },
   "export: a long one reads the journal only at its end": {
     file: EXPORT,
-    original: "start.startedAt > FOLLOW_INTERVAL_MS",
-    replacement: "start.startedAt > Infinity",
+    original: "earlier.startedAt > FOLLOW_INTERVAL_MS",
+    replacement: "earlier.startedAt > Infinity",
     caughtBy: "export-transfers",
   },
   "export: earlier transactions count as changes": {
