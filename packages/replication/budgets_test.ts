@@ -13,7 +13,8 @@ import { expect } from "chai";
 import { MemoryLevel } from "memory-level";
 import { LiveCluster, type LiveNode } from "./_test_utils.ts";
 import type { Operation } from "./coordinator/operation.ts";
-import type { ExecuteOptions } from "./request_coordinator.ts";
+import { ClientRequest } from "./gate/client_request.ts";
+import type { RequestCoordinator } from "./request_coordinator.ts";
 
 /**
  * `reads` are calls of the database, each of which is a trip to the thread pool on a small store.
@@ -66,6 +67,33 @@ const BUDGETS: [keyof typeof OPERATIONS, "one" | "default" | "quorum", KeyState,
   ["increment", "default", "not on disk", [6,    9,       10,    12,   846]],
 ];
 
+/** Requests for several keys at the default level. Each has a prefix with only these keys. */
+interface BulkRequest {
+  keyCount: number;
+  state: KeyState;
+  run(coordinator: RequestCoordinator, keys: string[], prefix: string): Promise<unknown>;
+}
+
+const BULK_REQUESTS = {
+  transaction: {
+    keyCount: 3,
+    state: "absent",
+    run: (coordinator, keys) => coordinator.transact(keys.map(OPERATIONS.create)),
+  },
+  "prefix delete": {
+    keyCount: 100,
+    state: "cached",
+    run: (coordinator, _keys, prefix) => deletePrefix(coordinator, prefix),
+  },
+} satisfies Record<string, BulkRequest>;
+
+// prettier-ignore
+const BULK_BUDGETS: [keyof typeof BULK_REQUESTS, Cost][] = [
+  //                 RPCs  commits  reads  rows  promises
+  ["transaction",   [12,   15,      0,     0,    1425]],
+  ["prefix delete", [4,    3,       0,     0,    4618]],
+];
+
 /**
  * Background work mostly adds to a count, and rarely shares a step, so the second lowest counts.
  */
@@ -95,11 +123,19 @@ function testBudgets(size: number, groups?: string[]): void {
   after(() => cluster[Symbol.asyncDispose]());
 
   /** Returns keys that a client would route to the first node. */
-  function routedKeys(prefix: string): string[] {
+  function routedKeys(prefix: string, count: number): string[] {
     const { id, replicator } = cluster.nodes[0] as LiveNode;
-    return Array.from({ length: 100 }, (_, index) => `${prefix}/${index}`)
+    return Array.from({ length: 20 * count }, (_, index) => `${prefix}/${index}`)
       .filter((key) => replicator.membership.preferenceList(partitionOf(key)).includes(id))
-      .slice(0, SAMPLE_COUNT);
+      .slice(0, count);
+  }
+
+  async function prepareKeys(keys: string[], state: KeyState): Promise<void> {
+    if (state === "cached" || state === "on disk") {
+      const entries = keys.map((key) => createEntry({ key, value: VALUE }, Date.now()));
+      await Promise.all(cluster.nodes.slice(0, 3).map(({ map }) => map.merge(entries)));
+    }
+    await prepareCaches({ isComplete: state === "cached" || state === "absent" });
   }
 
   async function prepareCaches({ isComplete }: { isComplete: boolean }): Promise<void> {
@@ -119,7 +155,9 @@ function testBudgets(size: number, groups?: string[]): void {
     await sleep(isComplete ? LOAD_MS : 0);
   }
 
-  async function measure(operation: Operation, options: ExecuteOptions): Promise<Cost> {
+  async function measure(
+    run: (coordinator: RequestCoordinator) => Promise<unknown>,
+  ): Promise<Cost> {
     const { coordinator } = (cluster.nodes[0] as LiveNode).replicator;
     const reads = mock.method(MemoryLevel.prototype, "getMany").mock;
     cluster.network.rpcs.length = 0;
@@ -128,7 +166,7 @@ function testBudgets(size: number, groups?: string[]): void {
     const stopCounting = promiseHooks.onInit(() => promiseCount++) as () => void;
 
     try {
-      await coordinator.execute(operation, options).catch(rethrowUnlessRefusal);
+      await run(coordinator).catch(rethrowUnlessRefusal);
       await sleep(SETTLE_MS);
     } finally {
       stopCounting();
@@ -141,29 +179,63 @@ function testBudgets(size: number, groups?: string[]): void {
   for (const [row, [name, level, state, budget]] of BUDGETS.entries()) {
     it(`equals its budget: ${name} at the ${level} level, of a key that is ${state}`, async () => {
       const options = level === "default" ? {} : { r: level, w: level };
-      const keys = routedKeys(`${row}`);
-      const replicas = cluster.nodes.slice(0, 3);
-      if (state === "cached" || state === "on disk") {
-        const entries = keys.map((key) => createEntry({ key, value: VALUE }, Date.now()));
-        await Promise.all(replicas.map(({ map }) => map.merge(entries)));
-      }
-      await prepareCaches({ isComplete: state === "cached" || state === "absent" });
+      const keys = routedKeys(`${row}`, SAMPLE_COUNT);
+      await prepareKeys(keys, state);
 
       const samples: Cost[] = [];
       for (const operation of keys.map<Operation>(OPERATIONS[name])) {
+        const run = (coordinator: RequestCoordinator) => coordinator.execute(operation, options);
         if (state === "cached") {
-          await measure(operation, options);
-          await measure(operation, options);
+          await measure(run);
+          await measure(run);
         }
-        samples.push(await measure(operation, options));
+        samples.push(await measure(run));
       }
 
-      const cost = budget.map(
-        (_, column) => samples.map((each) => each[column] ?? 0).sort((a, b) => a - b)[1],
-      );
-      expect(cost).to.deep.equal(budget);
+      expect(secondLowest(samples)).to.deep.equal(budget);
     });
   }
+
+  for (const [name, budget] of BULK_BUDGETS) {
+    const { keyCount, state, run } = BULK_REQUESTS[name];
+    // A list asks every group, so routing cannot keep its cost.
+    if (name === "prefix delete" && groups !== undefined) {
+      continue;
+    }
+
+    it(`equals its budget: a ${name} of ${keyCount} keys that are ${state}`, async () => {
+      const samples: Cost[] = [];
+      while (samples.length < SAMPLE_COUNT) {
+        const prefix = `${name}/${samples.length}`;
+        const keys = routedKeys(prefix, keyCount);
+        await prepareKeys(keys, state);
+        samples.push(await measure((coordinator) => run(coordinator, keys, prefix)));
+      }
+
+      expect(secondLowest(samples)).to.deep.equal(budget);
+    });
+  }
+}
+
+/** Makes the calls with which the server deletes a prefix that fits into one slice. */
+async function deletePrefix(coordinator: RequestCoordinator, prefix: string): Promise<unknown> {
+  const { entries } = await coordinator.list(
+    { prefix, after: "", limit: 1_000, includeValues: false, r: "quorum", repairsDeletes: true },
+    new ClientRequest({ priority: "paced" }),
+  );
+
+  const runs = entries.map(({ key }) => [OPERATIONS.delete(key)] as const);
+  const request = new ClientRequest({ priority: "unpaced" });
+  return coordinator.paceWrites(() =>
+    Promise.all(coordinator.executeAll(runs, { w: "quorum", request })),
+  );
+}
+
+function secondLowest(samples: Cost[]): (number | undefined)[] {
+  const [first = []] = samples;
+  return first.map(
+    (_, column) => samples.map((each) => each[column] ?? 0).sort((a, b) => a - b)[1],
+  );
 }
 
 function rethrowUnlessRefusal(error: unknown): void {
