@@ -1,13 +1,5 @@
 // The import rules of the workspace, which `npm run lint` checks. Type-only imports count too.
 
-/** A read, a write and a round of Paxos, which know no policy. .oxlintrc.json lists them too. */
-const PROTOCOL_FILES = [
-  "packages/replication/coordinator/read.ts",
-  "packages/replication/coordinator/write.ts",
-  "packages/replication/coordinator/new_entries.ts",
-  "packages/replication/atomic/proposer.ts",
-];
-
 /** The workspace packages that each package may import. No package imports a tool. */
 const ALLOWED_IMPORTS = {
   api: [],
@@ -149,16 +141,6 @@ const rules = [
       pathNot: ["^packages/server/cli/", ...DEVELOPMENT_CODE],
     },
     to: { path: "^node_modules/@dnd/client/" },
-  },
-  {
-    name: "the-protocol-knows-no-policy",
-    comment: "Add what it needs to `Replicas` or to its ticket. See coordinator/replicas.ts.",
-    from: { path: PROTOCOL_FILES.map((file) => `^${file.replace(".", "[.]")}$`) },
-    // `reachable` also forbids a detour through another file.
-    to: {
-      path: "^packages/replication/(context[.]ts|(coordinator/policy|gate|link|peers)/)",
-      reachable: true,
-    },
   },
   {
     name: "leveldb-is-private",

@@ -2,6 +2,8 @@
 // that their callers have abandoned, so a consumer that is slow or stalled cannot exhaust memory.
 import { DndError } from "@dnd/api";
 import { offAbort, onAbort } from "./abort.ts";
+import type { Linger } from "./linger.ts";
+import { PromiseRecipient, type Recipient, toError } from "./recipient.ts";
 import { clearTimeout, performance, setImmediate, setTimeout } from "./timers.ts";
 
 // A batch is limited, so that processing it blocks the event loop only briefly.
@@ -11,9 +13,6 @@ const MAX_BATCH_BYTES = 4 * 1024 * 1024;
 /** The most batches that run at once, if they spend their time in transit. */
 const PIPELINE_DEPTH = 4;
 
-/** A batch stops lingering at this size, this age, or after this many turns without growth. */
-const LINGER_LIMITS = { items: 16, ms: 100, quietTurns: 2 };
-
 /** Far above an ordinary burst, so that only a lasting backlog fills a queue. */
 export const MAX_QUEUED_ITEMS = 100_000;
 const DEFAULT_MAX_QUEUED_BYTES = 64 * 1024 * 1024;
@@ -22,6 +21,7 @@ const DEFAULT_MAX_QUEUED_BYTES = 64 * 1024 * 1024;
 export const DEFERRED: unique symbol = Symbol("deferred");
 
 const NOT_NEEDED = new Error("The result is no longer needed");
+const ABORTED = new Error("The signal has aborted");
 
 /** What became of one item of a batch. An `Error` rejects only that item. */
 export type ItemResult<Result> = Result | Error | typeof DEFERRED;
@@ -40,11 +40,8 @@ export interface BatchedOptions<Item> {
    * batches then run at once, spread evenly over this time. Default: undefined, for one at a time.
    */
   transitMs?: () => number | undefined;
-  /**
-   * Lets a small batch wait for further turns of the event loop while it keeps growing, for up to
-   * 100 ms. The turns of an idle process take no time, so only a busy one waits. Default: false.
-   */
-  lingers?: boolean;
+  /** Lets a small batch wait for more items. Default: it starts at the end of this turn. */
+  linger?: Linger;
   /** Items with the same key never run in overlapping batches, and so keep their order. */
   keyOf?: (item: Item) => string;
 }
@@ -67,6 +64,8 @@ export interface BatchQueue<Item, Result> {
    *   dropped. In both cases the item was not processed.
    */
   (item: Item, options?: EnqueueOptions): Promise<Result>;
+  /** Queues an item without a promise. Its result, or one of those errors, goes to a recipient. */
+  send(item: Item, to: Recipient<Result>): void;
   /**
    * Queues several items for the cost of one promise. Resolves once all have been processed or
    * refused, to the result or the error of each.
@@ -81,12 +80,11 @@ export interface BatchQueue<Item, Result> {
 interface Waiter<Item, Result> {
   item: Item;
   bytes: number;
-  options: EnqueueOptions;
+  signal: AbortSignal | undefined;
   state: "waiting" | "running" | "removed";
   /** Listens to the signal, if there is one. */
   drop: (() => void) | undefined;
-  resolve(result: Result): void;
-  reject(error: unknown): void;
+  to: Recipient<Result>;
 }
 
 const NO_OPTIONS: EnqueueOptions = {};
@@ -104,7 +102,8 @@ export function batched<Item, Result>(
   run: (items: Item[]) => Promise<ItemResult<Result>[]>,
   options: BatchedOptions<Item> = {},
 ): BatchQueue<Item, Result> {
-  const { name = "the queue", sizeOf, keyOf, maxQueuedBytes = DEFAULT_MAX_QUEUED_BYTES } = options;
+  const { name = "the queue", sizeOf, keyOf, linger, onWait } = options;
+  const { maxQueuedBytes = DEFAULT_MAX_QUEUED_BYTES } = options;
   /** In order of arrival, without the running batches. Removed waiters may linger here. */
   let queue: Waiter<Item, Result>[] = [];
   /** The number of items that are waiting or running. */
@@ -115,7 +114,7 @@ export function batched<Item, Result>(
   const running: Waiter<Item, Result>[][] = [];
   /** Whether a batch is about to start, or the latest one still holds back the next. */
   let isBusy = false;
-  let previousBatchSize = 0;
+  let isScheduled = false;
   /** When the first item was added since a batch has last started. */
   let firstAddedAt: number | undefined;
 
@@ -123,69 +122,46 @@ export function batched<Item, Result>(
     return queuedCount < MAX_QUEUED_ITEMS && queuedBytes + bytes <= maxQueuedBytes;
   }
 
-  function add(
-    item: Item,
-    options: EnqueueOptions,
-    resolve: (result: Result) => void,
-    reject: (error: unknown) => void,
-  ): void {
+  function add(item: Item, to: Recipient<Result>, { signal, ignoreCapacity } = NO_OPTIONS): void {
     const bytes = sizeOf?.(item) ?? 0;
-    if (options.ignoreCapacity !== true && !hasRoomFor(bytes)) {
-      reject(new DndError("too-many-requests", `Overloaded: ${name} is full. Retry later`));
+    if (ignoreCapacity !== true && !hasRoomFor(bytes)) {
+      to.receive(new DndError("too-many-requests", `Overloaded: ${name} is full. Retry later`));
       return;
     }
 
     const waiter: Waiter<Item, Result> = {
       item,
       bytes,
-      options,
+      signal,
       state: "waiting",
       drop: undefined,
-      resolve,
-      reject,
+      to,
     };
     queue.push(waiter);
     firstAddedAt ??= performance.now();
     queuedCount++;
     queuedBytes += bytes;
-    if (options.signal !== undefined) {
+    if (signal !== undefined) {
       waiter.drop = () => dropIfAborted(waiter);
-      onAbort(options.signal, waiter.drop);
+      onAbort(signal, waiter.drop);
     }
 
-    scheduleBatch();
+    if (isScheduled) {
+      linger?.countItem();
+    } else {
+      scheduleBatch();
+    }
   }
 
-  /** Yields once, so that the other callers of this turn of the event loop can join the batch. */
+  /** Yields, so that the other callers of this turn of the event loop can join the batch. */
   function scheduleBatch(): void {
     if (!isBusy && queue.length > 0 && running.length < PIPELINE_DEPTH) {
-      isBusy = true;
-      if (options.lingers === true) {
-        const deadline = performance.now() + LINGER_LIMITS.ms;
-        setImmediate(() => linger(deadline, 0, 0));
-      } else {
+      isBusy = isScheduled = true;
+      if (linger === undefined) {
         setImmediate(runNextBatch);
+      } else {
+        linger.schedule(runNextBatch, queue.length);
       }
-    }
-  }
-
-  /**
-   * The more queues a process has, the fewer items one turn adds to each, and a batch costs much
-   * more than an item. Waiting on a timer would also fill them, but would leave the CPU unused.
-   */
-  function linger(deadline: number, previousLength: number, previousQuietTurns: number): void {
-    const quietTurns = queue.length > previousLength ? 0 : previousQuietTurns + 1;
-    const hasConcurrentCallers = queue.length > 1 || previousBatchSize > 1;
-    const isDue =
-      queue.length >= LINGER_LIMITS.items ||
-      quietTurns >= LINGER_LIMITS.quietTurns ||
-      performance.now() >= deadline;
-
-    if (hasConcurrentCallers && !isDue) {
-      const { length } = queue;
-      setImmediate(() => linger(deadline, length, quietTurns));
-    } else {
-      runNextBatch();
     }
   }
 
@@ -194,17 +170,17 @@ export function batched<Item, Result>(
     queuedCount--;
     queuedBytes -= waiter.bytes;
     if (waiter.drop !== undefined) {
-      offAbort(waiter.options.signal, waiter.drop);
+      offAbort(waiter.signal, waiter.drop);
     }
   }
 
   function dropIfAborted(waiter: Waiter<Item, Result>): void {
-    const { signal } = waiter.options;
+    const { signal } = waiter;
     if (signal?.aborted !== true || waiter.state !== "waiting") {
       return;
     }
     remove(waiter);
-    waiter.reject(signal.reason);
+    waiter.to.receive(ABORTED);
 
     // Dropped waiters normally leave `queue` when the next batch starts. If the running batch is
     // stalled, they would pile up, so filter them out once they are many or large.
@@ -222,9 +198,9 @@ export function batched<Item, Result>(
     let bytes = 0;
     let takenCount = 0;
     for (const waiter of queue) {
-      if (waiter.state === "waiting" && waiter.options.isNeeded?.() === false) {
+      if (waiter.state === "waiting" && waiter.to.isWaiting === false) {
         remove(waiter);
-        waiter.reject(NOT_NEEDED);
+        waiter.to.receive(NOT_NEEDED);
       }
       if (waiter.state === "waiting" && runningKeys?.has(keyOf?.(waiter.item)) === true) {
         // Every new item would otherwise search the whole backlog of a hot key again.
@@ -243,7 +219,7 @@ export function batched<Item, Result>(
       takenCount++;
     }
 
-    queue.splice(0, takenCount, ...heldBack);
+    queue = takenCount === queue.length ? heldBack : heldBack.concat(queue.slice(takenCount));
     return batch;
   }
 
@@ -272,15 +248,14 @@ export function batched<Item, Result>(
     const transitMs = options.transitMs?.();
     const spacing = transitMs ? setTimeout(allowNext, transitMs / PIPELINE_DEPTH) : undefined;
 
+    let results: ItemResult<Result>[];
     try {
-      settle(batch, await run(batch.map(({ item }) => item)));
-    } catch (error) {
-      for (const waiter of batch) {
-        remove(waiter);
-        waiter.reject(error);
-      }
+      results = await run(batch.map(({ item }) => item));
+    } catch (cause) {
+      results = new Array<Error>(batch.length).fill(toError(cause));
     }
-    options.onWait?.(waitingSince);
+    settle(batch, results);
+    onWait?.(waitingSince);
 
     running.splice(running.indexOf(batch), 1);
     clearTimeout(spacing);
@@ -288,8 +263,8 @@ export function batched<Item, Result>(
   }
 
   function runNextBatch(): void {
+    isScheduled = false;
     const batch = startBatch();
-    previousBatchSize = batch.length;
     isBusy = batch.length > 0;
     if (isBusy) {
       void runBatch(batch);
@@ -305,12 +280,9 @@ export function batched<Item, Result>(
       if (result === DEFERRED) {
         waiter.state = "waiting";
         deferred.push(waiter);
-      } else if (result instanceof Error) {
-        remove(waiter);
-        waiter.reject(result);
       } else {
         remove(waiter);
-        waiter.resolve(result as Result);
+        waiter.to.receive(result as Result | Error);
       }
     });
 
@@ -321,9 +293,11 @@ export function batched<Item, Result>(
   }
 
   function enqueue(item: Item, options = NO_OPTIONS): Promise<Result> {
+    const { signal, isNeeded } = options;
     return new Promise((resolve, reject) => {
-      options.signal?.throwIfAborted();
-      add(item, options, resolve, reject);
+      signal?.throwIfAborted();
+      const fail = (error: Error) => reject(error === ABORTED ? (signal?.reason as Error) : error);
+      add(item, new PromiseRecipient(resolve, fail, isNeeded), options);
     });
   }
 
@@ -336,20 +310,16 @@ export function batched<Item, Result>(
       }
 
       items.forEach((item, position) => {
-        const record = (result: Result | Error) => {
+        const receive = (result: Result | Error) => {
           results[position] = result;
           if (--remainingCount === 0) {
             resolve(results);
           }
         };
-        add(item, NO_OPTIONS, record, (error) => record(toError(error)));
+        add(item, { receive });
       });
     });
   }
 
-  return Object.assign(enqueue, { all, hasRoomFor, queuedBytes: () => queuedBytes });
-}
-
-function toError(cause: unknown): Error {
-  return cause instanceof Error ? cause : new Error(String(cause), { cause });
+  return Object.assign(enqueue, { send: add, all, hasRoomFor, queuedBytes: () => queuedBytes });
 }

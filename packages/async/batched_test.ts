@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { install } from "@sinonjs/fake-timers";
 import { expect } from "chai";
 import { batched, DEFERRED, MAX_QUEUED_ITEMS } from "./batched.ts";
+import { Linger } from "./linger.ts";
 import { setTimerSource } from "./timers.ts";
 
 const MIB = 1024 * 1024;
@@ -41,7 +42,7 @@ describe("batched", () => {
           sizes.push(items.length);
           return items;
         };
-        const submit = batched(run, { lingers: true });
+        const submit = batched(run, { linger: new Linger() });
 
         try {
           for (const count of [...arrivals, 0, 0]) {

@@ -160,7 +160,9 @@ let lastTimeoutError: DndError | undefined;
  * for seconds. They can share an error, because its stack shows only the timer.
  */
 function timeoutError(timeoutMs: number): DndError {
-  const message = `Timed out after ${Math.round(timeoutMs)} ms`;
+  // Leave out the time by which sharing has extended a deadline, or no two errors would be equal.
+  const stepMs = timeoutMs < MIN_SHARED_TIMEOUT_MS ? 1 : 2 * SHARING_WINDOW_MS;
+  const message = `Timed out after ${Math.floor(Math.round(timeoutMs) / stepMs) * stepMs} ms`;
   if (lastTimeoutError?.message !== message) {
     lastTimeoutError = new DndError("timeout", message);
   }
@@ -198,40 +200,35 @@ export async function withTimeout<T>(
 }
 
 /**
- * {@linkcode withTimeout} with a default timeout, for requests that are too frequent to afford a
- * timer and a signal each. Those without a signal that end at about the same time share one
- * deadline, whose signal may therefore abort after their operation has finished.
+ * Deadlines for requests that are too frequent to afford a timer and a signal each. Those that end
+ * at about the same time share one, whose signal may therefore abort after their work has finished.
  */
 export class SharedDeadlines {
-  readonly #timeoutMs: number;
+  readonly #maxTimeoutMs: number;
   readonly #graceMs: number;
-  /** Keyed by end time. Timeouts above the default are not shared, which bounds the size. */
+  /** Keyed by end time. */
   readonly #deadlines = new Map<number, Deadline>();
 
-  constructor({ timeoutMs, graceMs }: { timeoutMs: number; graceMs: number }) {
-    this.#timeoutMs = timeoutMs;
+  /** @param options.maxTimeoutMs longer timeouts are not shared, which bounds the deadlines */
+  constructor({ maxTimeoutMs, graceMs }: { maxTimeoutMs: number; graceMs: number }) {
+    this.#maxTimeoutMs = maxTimeoutMs;
     this.#graceMs = graceMs;
   }
 
-  /** Runs an operation like {@linkcode withTimeout}. */
-  run<T>(
-    operation: (signal: AbortSignal) => Promise<T>,
-    { timeoutMs = this.#timeoutMs, signal }: Omit<TimeoutOptions, "graceMs"> = {},
-  ): Promise<T> {
-    const graceMs = this.#graceMs;
-    const isShareable = timeoutMs >= MIN_SHARED_TIMEOUT_MS && timeoutMs <= this.#timeoutMs;
-    if (signal !== undefined || !isShareable) {
-      return withTimeout(operation, { timeoutMs, signal, graceMs });
+  /** Returns a deadline that nobody may release or abort, unless the timeout cannot be shared. */
+  after(timeoutMs: number): Deadline | undefined {
+    if (timeoutMs < MIN_SHARED_TIMEOUT_MS || timeoutMs > this.#maxTimeoutMs) {
+      return undefined;
     }
 
     const now = performance.now();
     const endsAt = Math.ceil((now + timeoutMs) / SHARING_WINDOW_MS) * SHARING_WINDOW_MS;
     let deadline = this.#deadlines.get(endsAt);
     if (deadline === undefined) {
-      deadline = new Deadline({ timeoutMs: Math.ceil(endsAt - now), graceMs });
+      deadline = new Deadline({ timeoutMs: Math.ceil(endsAt - now), graceMs: this.#graceMs });
       this.#deadlines.set(endsAt, deadline);
       onAbort(deadline.signal, () => this.#deadlines.delete(endsAt));
     }
-    return deadline.wait(operation(deadline.signal));
+    return deadline;
   }
 }

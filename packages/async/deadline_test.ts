@@ -72,37 +72,29 @@ describe("Deadline", () => {
 });
 
 describe("SharedDeadlines", () => {
-  it("aborts the signal at the timeout, and lets the operation settle", async () => {
-    const deadlines = new SharedDeadlines({ timeoutMs: 1, graceMs: 60_000 });
+  const deadlines = new SharedDeadlines({ maxTimeoutMs: 10_000, graceMs: 1 });
 
-    expect(await deadlines.run((signal) => once(signal, "abort").then(() => "own"))).to.equal(
-      "own",
-    );
+  it("shares neither short timeouts, which it would delay noticeably, nor unusually long ones", () => {
+    const shared = Array.from({ length: 20 }, () => deadlines.after(10_000));
+    shared.forEach((deadline) => deadline?.release());
+
+    expect(shared).not.to.include(undefined);
+    expect(new Set(shared).size).to.be.below(20);
+    expect([100, 10_001].map((each) => deadlines.after(each))).to.deep.equal([
+      undefined,
+      undefined,
+    ]);
   });
 
-  it("rejects only the operations that outlast the grace period", async () => {
-    const deadlines = new SharedDeadlines({ timeoutMs: 1, graceMs: 1 });
+  it("rejects only the waits that outlast it, and gives later ones a new deadline", async () => {
+    const deadline = deadlines.after(2_000) as Deadline;
 
-    const stuck = deadlines.run(() => never);
-    expect(await deadlines.run(() => Promise.resolve(1))).to.equal(1);
+    const stuck = deadline.wait(never);
+    expect(await deadline.wait(Promise.resolve(1))).to.equal(1);
     await assert.rejects(stuck, { code: "timeout" });
-  });
 
-  it("shares no deadline between short timeouts, which it would delay noticeably", async () => {
-    const deadlines = new SharedDeadlines({ timeoutMs: 10_000, graceMs: 0 });
-    async function countSignals(timeoutMs: number): Promise<number> {
-      const run = () => deadlines.run((signal) => Promise.resolve(signal), { timeoutMs });
-      return new Set(await Promise.all(Array.from({ length: 20 }, run))).size;
-    }
-
-    expect(await countSignals(100)).to.equal(20);
-    expect(await countSignals(10_000)).to.be.below(20);
-  });
-
-  it("gives a later operation a deadline of its own", async () => {
-    const deadlines = new SharedDeadlines({ timeoutMs: 1, graceMs: 1 });
-    await deadlines.run((signal) => once(signal, "abort"));
-
-    expect(await deadlines.run((signal) => Promise.resolve(signal.aborted))).to.equal(false);
+    const later = deadlines.after(2_000);
+    later?.release();
+    expect(later?.signal.aborted).to.equal(false);
   });
 });

@@ -85,6 +85,7 @@ export {
   RPC_ERROR_STATUS,
   RPC_HEADERS,
   RPC_NAMES,
+  RPC_STREAM_PATH,
   RPC_WEBSOCKET_PATH,
   type RpcErrorCode,
   type RpcName,

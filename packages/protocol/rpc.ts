@@ -47,6 +47,9 @@ export const RPC_CONTENT_TYPE = "application/protobuf";
 /** The path at which a connection is upgraded to a WebSocket that carries RPCs. */
 export const RPC_WEBSOCKET_PATH: string = `/dnd.v${PROTOCOL_VERSION}.PeerService`;
 
+/** The path at which it is upgraded to a stream, which carries many small RPCs at once. */
+export const RPC_STREAM_PATH: string = `${RPC_WEBSOCKET_PATH}/stream`;
+
 /** The names of the request headers that address an RPC. */
 export const RPC_HEADERS = {
   /** Required: the name of the cluster, encoded with `encodeURIComponent`. */

@@ -14,13 +14,12 @@ import { MemoryLevel } from "memory-level";
 import { update } from "./atomic/update.ts";
 import { ClientRequest } from "./gate/client_request.ts";
 import { createComponents, type NodeComponents } from "./components.ts";
-import { replicasAt } from "./coordinator/policy/choose.ts";
-import { liveEntryOf, liveHeaderOf, read as readKeys } from "./coordinator/read.ts";
-import type { Found } from "./coordinator/replicas.ts";
+import { liveEntryOf, liveHeaderOf, read as readKey } from "./coordinator/read.ts";
 import { Gate } from "./gate/gate.ts";
+import { type Access, Permit } from "./gate/permit.ts";
 import { StartupBarrier } from "./gate/startup_barrier.ts";
 import type { ExecuteOptions } from "./request_coordinator.ts";
-import type { Consistency } from "./coordinator/policy/levels.ts";
+import type { Consistency } from "./coordinator/exchange/levels.ts";
 import { soleResult, type WriteAck, type WriteOperation } from "./coordinator/operation.ts";
 import { write } from "./coordinator/write.ts";
 import type { ReplicationEmitter } from "./events.ts";
@@ -141,7 +140,7 @@ export class TestNetwork {
 export interface TestNode extends NodeComponents {
   readonly id: string;
   readonly level: MemoryLevel;
-  /** Only issues tickets. */
+  /** Only backs the permits of {@linkcode permitFor}. */
   readonly gate: Gate;
 }
 
@@ -533,9 +532,19 @@ export async function put(
   { ttlMs, w = "one", signal, request = new ClientRequest() }: TestOptions & { ttlMs?: number },
 ): Promise<WriteAck> {
   const run = [{ op: "put", ttlMs, ...content }] as const;
-  const replicas = replicasAt(node, { level: w, signal });
-  const [written] = write(replicas, [run], node.gate.issueTicket(request, signal));
-  return soleResult((await written)?.results ?? []);
+  const access = { kind: "write", level: w, bytes: 0, keys: [content.key] } as const;
+  const { results } = await write(node, run, permitFor(node, request, access, signal));
+  return soleResult(results);
+}
+
+/** Returns a permit for which the gate has not been asked. */
+export function permitFor(
+  { gate }: TestNode,
+  request: ClientRequest,
+  access: Access,
+  signal: AbortSignal,
+): Permit {
+  return new Permit(gate.issuer, request, access, signal).begin("running");
 }
 
 /** Coordinates one update. */
@@ -545,8 +554,9 @@ export async function applyOperation(
   options: TestOptions,
 ): Promise<WriteAck> {
   const { request = new ClientRequest(), signal } = options;
-  const ticket = node.gate.issueTicket(request, signal);
-  const answer = await update(node, [operation], ticket, options);
+  const access = { kind: "update", level: "quorum", bytes: 0, keys: [operation.key] } as const;
+  const permit = permitFor(node, request, access, signal);
+  const answer = await update(node, [operation], permit, options);
   request.recordAnswer(answer);
   return soleResult(answer.results) as WriteAck;
 }
@@ -557,8 +567,7 @@ export async function read(
   key: string,
   consistency: Consistency,
 ): Promise<Entry | undefined> {
-  const [found] = readKeys(replicasAt(node, consistency), [key], "value");
-  return liveEntryOf(await (found as Promise<Found>), node.map.clock);
+  return liveEntryOf(await readKey(node, key, "value", consistency), node.map.clock);
 }
 
 export async function readHeader(
@@ -567,6 +576,5 @@ export async function readHeader(
   consistency: Consistency,
   detail: "header" | "type",
 ): Promise<EntryHeader | undefined> {
-  const [found] = readKeys(replicasAt(node, consistency), [key], detail);
-  return liveHeaderOf(await (found as Promise<Found>), node.map.clock);
+  return liveHeaderOf(await readKey(node, key, detail, consistency), node.map.clock);
 }

@@ -7,9 +7,8 @@ import { IntentWatchdog } from "./atomic/transaction/intent_watchdog.ts";
 import { RecordSettler } from "./atomic/transaction/settler.ts";
 import { ChangeFeed } from "./changes/change_feed.ts";
 import type { NodeContext } from "./context.ts";
-import { replicasAt } from "./coordinator/policy/choose.ts";
 import { read } from "./coordinator/read.ts";
-import { Strict } from "./coordinator/policy/strict.ts";
+import { StrictReplicas } from "./coordinator/strict_replicas.ts";
 import { Gate, type GateOptions } from "./gate/gate.ts";
 import { StartupBarrier } from "./gate/startup_barrier.ts";
 import type { ReplicationEmitter } from "./events.ts";
@@ -19,6 +18,7 @@ import { HintDelivery } from "./hints/hint_delivery.ts";
 import { HintStore } from "./hints/hint_store.ts";
 import { MaintenanceLoop, type MaintenanceOptions } from "./maintenance.ts";
 import { PauseDetector, type PauseOptions } from "./link/pause_detector.ts";
+import { Sweep } from "./link/sweep.ts";
 import { PeerTable } from "./peers/peer_table.ts";
 import { ReportTable } from "./peers/report_table.ts";
 import type { Placement } from "./placement/placement.ts";
@@ -79,8 +79,8 @@ export function createComponents(
   const voteTimes = new VoteTimes(map.clock);
   const replica = { intents, voteTimes, map, pacer, tasks, placement, publish, forward };
   const pauses = new PauseDetector(options);
-  const replicasFor = (signal: AbortSignal): Strict =>
-    new Strict(context, { level: "quorum", signal, awaitsOwnVote: true }).ignoringIntents();
+  const replicasFor = (signal: AbortSignal): StrictReplicas =>
+    new StrictReplicas(context, { level: "quorum", signal, awaitsOwnVote: true }).ignoringIntents();
   const doAllPlacePins = (): boolean => heartbeats.doAllPlacePins;
   const shrinker = new ProposalShrinker({ clock: map.clock, replicasFor, doAllPlacePins });
   const settler: RecordSettler = new RecordSettler(map.clock, events, {
@@ -100,6 +100,7 @@ export function createComponents(
     localReplica: new LocalReplica(replica),
     inbound: new InboundValues(map),
     pauses,
+    sweep: new Sweep(),
     rpc,
     reports: new ReportTable(placement.self.id),
     hints,
@@ -120,9 +121,8 @@ async function readStored(
   key: string,
   signal: AbortSignal,
 ): Promise<Entry | undefined> {
-  const replicas = replicasAt(context, { level: "quorum", signal });
-  const work = async () => (await read(replicas, [key], "value")[0])?.record;
-  const record = await context.quarantine.guard(work, { isReadOnly: true });
+  const work = () => read(context, key, "value", { level: "quorum", signal });
+  const { record } = await context.quarantine.guard(work, { isReadOnly: true });
   return record && toEntry(record);
 }
 

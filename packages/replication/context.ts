@@ -1,6 +1,7 @@
 import type { ReplicationEmitter } from "./events.ts";
 import type { HintStore } from "./hints/hint_store.ts";
 import type { PauseDetector } from "./link/pause_detector.ts";
+import type { Sweep } from "./link/sweep.ts";
 import type { Shrinker } from "./paxos/shrinking.ts";
 import type { Settler } from "./paxos/transaction.ts";
 import type { PeerTable } from "./peers/peer_table.ts";
@@ -23,14 +24,13 @@ export interface NodeContext extends ReplicaContext {
   readonly settler: Settler;
   readonly shrinker: Shrinker;
   readonly pauses: PauseDetector;
+  /** Watches the exchanges that are waiting for replicas. */
+  readonly sweep: Sweep;
   readonly maxReceipts?: number | undefined;
 }
 
-/** What a coordinator can ask of a member. Every request is idempotent. */
-export type Replica = Pick<
-  RemoteReplica,
-  "health" | "isResponsive" | "isFetchStalled" | "read" | "fetch" | "replicate" | "vote"
->;
+/** A member, as a coordinator uses it. Every request to it is idempotent. */
+export type Replica = LocalReplica | RemoteReplica;
 
 /** Returns the replica of this node or of a peer. Undefined if the peer is unknown or down. */
 export function replicaOf(context: NodeContext, memberId: string): Replica | undefined {

@@ -28,7 +28,7 @@ import { scanLocal } from "./replica/scan_page.ts";
 import type { SnapshotSource } from "./replica/snapshot_source.ts";
 import { listVersions } from "./replica/version_pages.ts";
 import { handleReplicate, mergeReplicated } from "./replica/write.ts";
-import { decodeRequest, priorityOf } from "./rpc/catalog.ts";
+import { decodeRequest, MESSAGES, priorityOf } from "./rpc/catalog.ts";
 import { isOverload, type RpcHandler } from "./rpc/transport.ts";
 
 /** Serves the RPCs about the cluster id, which the caller of a `Replicator` keeps. */
@@ -190,5 +190,5 @@ async function serve(
   if (status !== undefined) {
     status.repairedAt = repairedAt;
   }
-  return encodeUnchecked(`${name}Response`, response);
+  return encodeUnchecked(MESSAGES[name].response, response);
 }

@@ -7,6 +7,7 @@ import {
   at,
   fill,
   patiently,
+  permitFor,
   put,
   StaticCluster,
   WITHOUT_CACHE,
@@ -142,16 +143,17 @@ describe("Reads of large values", () => {
   });
 
   it("wait for earlier transactions that only read, unless theirs are small", async () => {
-    await using cluster = await StaticCluster.create(1, 1);
+    await using cluster = await StaticCluster.create(1, 1, WITHOUT_CACHE);
     const node = cluster.node(0);
     const keys = largeKeys(5);
     for (const key of keys) {
       await put(node, { key, value }, patiently());
     }
     const readTogether = (some: string[]) => {
-      const ticket = node.gate.issueTicket(new ClientRequest(), patiently().signal);
+      const access = { kind: "read", level: "quorum", bytes: 0, keys: some } as const;
+      const permit = permitFor(node, new ClientRequest(), access, patiently().signal);
       const gets = some.map((key) => ({ op: "get", key }) as const);
-      return transact(node, gets, ticket, {});
+      return transact(node, gets, permit, {});
     };
     const stall = Promise.withResolvers<void>();
     const readLocally = node.localReplica.read.bind(node.localReplica);

@@ -82,7 +82,7 @@ export {
   REJECTIONS,
   type RequestTrace,
 } from "./gate/client_request.ts";
-export { needsQuorum, strictLevel } from "./coordinator/policy/levels.ts";
+export { needsQuorum, strictLevel } from "./coordinator/exchange/levels.ts";
 export type { CountRequest } from "./coordinator/ranges/count.ts";
 export type { ScanResult } from "./coordinator/ranges/scan.ts";
 export { partitionAt } from "./replica/scan_page.ts";

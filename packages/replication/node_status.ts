@@ -1,7 +1,7 @@
 import type { Issue } from "@dnd/api";
 import type { Messages, RpcResponse } from "@dnd/protocol";
 import type { RunningComponents } from "./components.ts";
-import { needsQuorum } from "./coordinator/policy/levels.ts";
+import { needsQuorum } from "./coordinator/exchange/levels.ts";
 import {
   catchingUpIssue,
   type ClusterStatus,

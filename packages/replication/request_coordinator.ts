@@ -1,13 +1,16 @@
-// Where a client's request enters replication. It is validated, passes the gate (gate/gate.ts),
-// gets the policy of its level (coordinator/policy/), and takes the read, write or update path. A
-// request for many keys does that in sets (gate/key_sets.ts), and a transaction as a whole.
+// Where a client's request enters replication. It is validated, gets a permit from the gate
+// (gate/gate.ts), and takes one of three paths: coordinator/read.ts, coordinator/write.ts, or
+// atomic/update.ts. Each key of a batch does that on its own, and a transaction as a whole.
 import {
   checkLevel,
   type ConsistencyLevel,
   type FoundKey,
+  hasCode,
   isReadOnly,
   type KeysChangeFunction,
+  kindOf,
 } from "@dnd/api";
+import type { Deadline } from "@dnd/async";
 import type { EntryHeader } from "@dnd/protocol";
 import {
   checkKeys,
@@ -24,7 +27,7 @@ import {
   type TransactionOptions,
   type TransactionResult,
 } from "./atomic/transaction/transact.ts";
-import type { UpdateOptions, UpdateTicket } from "./atomic/update.ts";
+import { update, type UpdateOptions } from "./atomic/update.ts";
 import type { NodeContext } from "./context.ts";
 import {
   checkOperation,
@@ -34,19 +37,20 @@ import {
   type Run,
   type RunResult,
   soleResult,
+  valueBytesOf,
+  type WriteOperation,
 } from "./coordinator/operation.ts";
-import { replicasAt } from "./coordinator/policy/choose.ts";
-import type { Consistency } from "./coordinator/policy/levels.ts";
+import type { Consistency } from "./coordinator/exchange/levels.ts";
+import type { WriteRun } from "./coordinator/new_entries.ts";
 import { count, type CountRequest } from "./coordinator/ranges/count.ts";
 import { list } from "./coordinator/ranges/list.ts";
 import { scan, type ScanResult } from "./coordinator/ranges/scan.ts";
-import { liveHeaderOf, read } from "./coordinator/read.ts";
-import type { Found } from "./coordinator/replicas.ts";
+import { liveEntryOf, liveHeaderOf, read } from "./coordinator/read.ts";
+import { write } from "./coordinator/write.ts";
 import { paceWrites } from "./gate/bulk_writes.ts";
 import { ClientRequest } from "./gate/client_request.ts";
-import type { Gate, KeyAccess } from "./gate/gate.ts";
-import { divideIntoSets, MAX_SET_KEYS, setOf } from "./gate/key_sets.ts";
-import { pathOf } from "./gate/paths.ts";
+import type { Gate } from "./gate/gate.ts";
+import { type Access, Permit } from "./gate/permit.ts";
 import type { KeyCount } from "./replica/count_page.ts";
 import { estimateCount } from "./replica/index_walk.ts";
 import type { ListRequest, ListResult } from "./replica/list_page.ts";
@@ -62,6 +66,7 @@ export interface ExecuteOptions extends UpdateOptions {
 }
 
 type ReadOptions = Pick<ExecuteOptions, "r" | "request">;
+type Work<T> = (permit: Permit) => Promise<T>;
 type RequestOption = Pick<ExecuteOptions, "request">;
 
 /**
@@ -107,25 +112,16 @@ export class RequestCoordinator {
     run: readonly T[],
     options: ExecuteOptions = {},
   ): Promise<PromiseSettledResult<ResultOf<T>>[]> {
-    const levels = this.#levelsOf(options);
     if (run.length === 0) {
       return [];
     }
-    checkRun(run as Run<T>, options.maxValueBytes);
-
-    const { request = new ClientRequest() } = options;
-    const context = this.#begin(request);
-    const set = setOf(run as Run<T>, levels);
-    const path = pathOf(context, this.#gate, request, set.kind, options);
-    const work = (consistency: Consistency) =>
-      path(set.runs, consistency)[0] as Promise<RunResult<ResultOf<T>>>;
-    const { results } = await this.#run(request, set, run.length, work);
-    return results;
+    const [ended] = this.executeAll([run as Run<T>], options);
+    return (await (ended as Promise<RunResult<ResultOf<T>>>)).results;
   }
 
   /**
-   * Executes runs on different keys, concurrently and not atomically. That costs less than a call
-   * for each. Each promise settles on its own, and fails as {@linkcode executeRun} does.
+   * Executes runs on different keys, concurrently and not atomically. Each promise settles on its
+   * own, and fails as {@linkcode executeRun} does.
    *
    * @throws {DndError} at once, if any operation is invalid
    */
@@ -133,23 +129,41 @@ export class RequestCoordinator {
     runs: readonly Run<T>[],
     options: ExecuteOptions = {},
   ): Promise<RunResult<ResultOf<T>>>[] {
-    const { request = new ClientRequest() } = options;
-    const levels = this.#levelsOf(options);
+    const { request = new ClientRequest(), r = this.defaultLevel, w = this.defaultLevel } = options;
+    checkLevel(r);
+    checkLevel(w);
     runs.forEach((run) => checkRun(run, options.maxValueBytes));
+    if (runs.length === 0) {
+      // Borrow no deadline, whose timer keeps the process alive until a wait for it has ended.
+      return [];
+    }
 
     const context = this.#begin(request);
-    const results = new Map<Run, Promise<RunResult<unknown>>>();
-    for (const set of divideIntoSets(runs, levels, context.placement.routingTable)) {
-      const { kind } = set;
-      const path = pathOf(context, this.#gate, request, kind, options);
-      const ended = this.#gate.runEach(request, set, path);
-      set.runs.forEach((run, at) => {
-        this.stats.countOperations(request, kind, run[0].key, run.length);
-        const answer = ended[at] as Promise<RunResult<unknown>>;
-        results.set(run, this.stats.report(request, kind, answer));
+    const borrowed = request.borrowDeadline(this.#gate.deadlines);
+    const deadline = borrowed ?? request.createDeadline();
+    const results: Promise<RunResult<unknown>>[] = runs.map((run: Run) => {
+      const [{ key }] = run;
+      const kind = kindOf(run[0]);
+      const bytes = run.reduce((sum, operation) => sum + valueBytesOf(operation), 0);
+      const access = { kind, level: kind === "read" ? r : w, bytes, keyCount: 1, keys: [key] };
+      this.stats.countOperations(request, kind, key, run.length);
+
+      return this.#runBy<RunResult<unknown>>(deadline, request, access, (permit) => {
+        switch (kind) {
+          case "read":
+            return get(context, run, permit);
+          case "write":
+            return write(context, run as WriteRun, permit);
+          case "update":
+            return update(context, run as Run<WriteOperation>, permit, options);
+        }
       });
+    });
+
+    if (borrowed === undefined) {
+      void Promise.allSettled(results).then(() => deadline.release());
     }
-    return runs.map((run) => results.get(run) as Promise<RunResult<ResultOf<T>>>);
+    return results as Promise<RunResult<ResultOf<T>>>[];
   }
 
   /**
@@ -174,8 +188,8 @@ export class RequestCoordinator {
 
     const kind = operations.every(isReadOnly) ? "read" : "update";
     const keys = operations.map(({ key }) => key);
-    return this.#runTransaction(request, kind, keys, (context, ticket) =>
-      transact(context, operations, ticket, options),
+    return this.#runTransaction(request, kind, keys, (context, permit) =>
+      transact(context, operations, permit, options),
     );
   }
 
@@ -190,8 +204,8 @@ export class RequestCoordinator {
     { request = new ClientRequest(), ...options }: ModifyKeysOptions & RequestOption = {},
   ): Promise<T> {
     checkKeys(keys);
-    return this.#runTransaction(request, "update", keys, (context, ticket) =>
-      modifyKeys(context, { ...options, keys, change }, ticket),
+    return this.#runTransaction(request, "update", keys, (context, permit) =>
+      modifyKeys(context, { ...options, keys, change }, permit),
     );
   }
 
@@ -201,8 +215,8 @@ export class RequestCoordinator {
     { request = new ClientRequest(), ...options }: ReadKeysOptions & RequestOption = {},
   ): Promise<FoundKey<FoundValue>[]> {
     checkKeys(keys);
-    return this.#runTransaction(request, "read", keys, (context, ticket) =>
-      readKeys(context, keys, ticket, options),
+    return this.#runTransaction(request, "read", keys, (context, permit) =>
+      readKeys(context, keys, permit, options),
     );
   }
 
@@ -222,10 +236,9 @@ export class RequestCoordinator {
 
     const context = this.#begin(request);
     const detail = includeType === true ? "type" : "header";
-    const access: KeyAccess = { kind: "read", level, bytes: 0, keys: [key] };
-    const found = await this.#run(request, access, 1, (consistency) => {
-      return read(replicasAt(context, consistency), access.keys, detail)[0] as Promise<Found>;
-    });
+    const access: Access = { kind: "read", level, bytes: 0, keyCount: 1, keys: [key] };
+    this.stats.countOperations(request, "read", key, 1);
+    const found = await this.#run(request, access, (permit) => read(context, key, detail, permit));
     return liveHeaderOf(found, context.map.clock);
   }
 
@@ -303,8 +316,8 @@ export class RequestCoordinator {
    *
    * @throws {DndError} `not-ready` if it has not joined a cluster by then, or by the deadline
    */
-  awaitStart(request: ClientRequest = new ClientRequest()): Promise<void> {
-    return this.#gate.runRange(request, () => Promise.resolve());
+  async awaitStart(request: ClientRequest = new ClientRequest()): Promise<void> {
+    await this.#runRange(request, undefined, () => Promise.resolve({ isDegraded: false }));
   }
 
   /** From now on, fails the requests that would wait for this node to start. Others still run. */
@@ -338,48 +351,89 @@ export class RequestCoordinator {
     return this.#context;
   }
 
-  /** @throws {DndError} `invalid-argument` */
-  #levelsOf({ r = this.defaultLevel, w = this.defaultLevel }: ExecuteOptions) {
-    checkLevel(r);
-    checkLevel(w);
-    return { r, w };
-  }
-
-  /** Takes an access through the gate. It counts as this many operations on its first key. */
-  #run<T extends Answer>(
-    request: ClientRequest,
-    access: KeyAccess,
-    operationCount: number,
-    work: (consistency: Consistency) => Promise<T>,
-  ): Promise<T> {
-    this.stats.countOperations(request, access.kind, access.keys[0] as string, operationCount);
-    return this.stats.report(request, access.kind, this.#gate.run(request, access, work));
-  }
-
   async #runTransaction<T>(
     request: ClientRequest,
     kind: "read" | "update",
     keys: readonly string[],
-    work: (context: NodeContext, ticket: UpdateTicket) => Promise<RunResult<T>>,
+    work: (context: NodeContext, permit: Permit) => Promise<RunResult<T>>,
   ): Promise<T> {
     const context = this.#begin(request);
-    // A read takes at most the share of a set, until it knows the sizes of its values.
-    const keyCount = Math.min(keys.length, MAX_SET_KEYS);
-    const access: KeyAccess = { kind, level: "quorum", bytes: 0, keyCount, keys };
-    const { results } = await this.#run(request, access, 1, ({ signal }) =>
-      work(context, this.#gate.issueTicket(request, signal)),
-    );
+    const access: Access = { kind, level: "quorum", bytes: 0, keyCount: keys.length, keys };
+    this.stats.countOperations(request, kind, keys[0] as string, 1);
+    const { results } = await this.#run(request, access, (permit) => work(context, permit));
     return soleResult(results);
   }
 
   #runRange<T extends Answer>(
     request: ClientRequest,
     level: ConsistencyLevel = this.defaultLevel,
-    work: (consistency: Consistency) => Promise<T>,
+    work: Work<T>,
   ): Promise<T> {
-    const answer = this.#gate.runRange(request, (signal) =>
-      work({ level, signal, trace: request.trace }),
-    );
-    return this.stats.report(request, "read", answer);
+    return this.#run(request, { kind: "read", level, bytes: 0, keyCount: 0, keys: [] }, work);
   }
+
+  #run<T extends Answer>(request: ClientRequest, access: Access, work: Work<T>): Promise<T> {
+    const deadline = request.borrowDeadline(this.#gate.deadlines);
+    return deadline === undefined
+      ? request.withinDeadline((signal) => this.#coordinate(request, access, signal, work))
+      : this.#runBy(deadline, request, access, work);
+  }
+
+  /** Settles by the deadline, although the work may go on. */
+  #runBy<T extends Answer>(
+    deadline: Deadline,
+    request: ClientRequest,
+    access: Access,
+    work: Work<T>,
+  ): Promise<T> {
+    const { signal } = deadline;
+    if (request.signal?.aborted === true) {
+      return Promise.reject(request.signal.reason as Error);
+    }
+    return deadline.wait(this.#coordinate(request, access, signal, work));
+  }
+
+  /** Takes a permit, does the work, and records its answer. */
+  async #coordinate<T extends Answer>(
+    request: ClientRequest,
+    access: Access,
+    signal: AbortSignal,
+    work: Work<T>,
+  ): Promise<T> {
+    const gate = this.#gate;
+    let failure: unknown;
+    while (true) {
+      let permit: Permit | undefined;
+      try {
+        const entry = gate.enter(request, access, signal, failure);
+        permit = entry instanceof Permit ? entry : await entry;
+        const answer = await work(permit);
+        if (access.kind === "read") {
+          this.#context.quarantine.checkCurrent();
+        }
+        this.stats.recordAnswer(request, access.kind, answer);
+        return answer;
+      } catch (error) {
+        if (permit === undefined || !gate.mayRetry(permit, error)) {
+          // A cancelled request also ends without a quorum, which says nothing of the replicas.
+          if (!signal.aborted || hasCode(signal.reason, "timeout")) {
+            this.stats.recordFailure(access.kind, error);
+          }
+          throw error;
+        }
+        failure = error;
+      } finally {
+        if (permit !== undefined) {
+          gate.release(permit);
+        }
+      }
+    }
+  }
+}
+
+/** Answers the gets of one key with one read. */
+async function get(context: NodeContext, gets: Run, permit: Permit): Promise<RunResult<unknown>> {
+  const found = await read(context, gets[0].key, "value", permit);
+  const result = { status: "fulfilled", value: liveEntryOf(found, context.map.clock) } as const;
+  return { results: gets.map(() => result), isDegraded: found.isDegraded };
 }

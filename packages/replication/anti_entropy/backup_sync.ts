@@ -7,8 +7,8 @@
 import { type ConsistencyLevel, DndError } from "@dnd/api";
 import { performance, sleep } from "@dnd/async";
 import type { NodeContext } from "../context.ts";
-import { needsQuorum, requiredResponses } from "../coordinator/policy/levels.ts";
-import { countReplicas, isQuorum } from "../coordinator/policy/tally.ts";
+import { needsQuorum, requiredResponses } from "../coordinator/exchange/levels.ts";
+import { countReplicas, isQuorum } from "../coordinator/exchange/tally.ts";
 import { displayName, type Peer } from "../peer.ts";
 import type { ReplicaResponse } from "../replica/replica.ts";
 import { publicReason } from "../rpc/transport.ts";
@@ -160,8 +160,8 @@ export class BackupSync {
     const { placement } = this.#context;
     const responses = this.#responses.get(partition) ?? new Map<string, ReplicaResponse>();
     const required = requiredResponses(placement, r, partition);
-    const replicaIds = placement.routingTable.replicasOf(partition);
-    return isQuorum(countReplicas(responses, replicaIds), required);
+    const registered = placement.routingTable.replicasOf(partition);
+    return isQuorum(countReplicas({ registered, responseOf: (id) => responses.get(id) }), required);
   }
 
   async #pullFrom(peer: Peer, partitions: number[], signal: AbortSignal): Promise<void> {

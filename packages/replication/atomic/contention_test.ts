@@ -1,7 +1,7 @@
 import { sleep } from "@dnd/async";
 import { expect } from "chai";
 import { patiently, StaticCluster, type TestNode } from "../_test_utils.ts";
-import { Strict } from "../coordinator/policy/strict.ts";
+import { StrictReplicas } from "../coordinator/strict_replicas.ts";
 import { toUpdateRequest } from "./operations.ts";
 import { Proposer } from "./proposer.ts";
 import { proposerNodeOf } from "./proposer_node.ts";
@@ -10,7 +10,7 @@ describe("A key that two nodes update in turn", () => {
   function increment(node: TestNode) {
     const { signal } = patiently();
     const request = toUpdateRequest({ op: "increment", key: "visits" }, Infinity);
-    const replicas = new Strict(node, { level: "quorum", signal });
+    const replicas = new StrictReplicas(node, { level: "quorum", signal });
     const commands = [{ request, signal }];
     return new Proposer(proposerNodeOf(node), replicas, "visits", commands, { signal }).decide();
   }

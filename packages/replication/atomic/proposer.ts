@@ -3,7 +3,7 @@
 import { DndError, hasCode } from "@dnd/api";
 import type { Entry, Vote } from "@dnd/protocol";
 import { type Clock, diskFullError, versionTime } from "@dnd/store/replica";
-import type { Acks, StrictReplicas } from "../coordinator/replicas.ts";
+import type { StrictReplicas } from "../coordinator/strict_replicas.ts";
 import { type CurrentState, findCurrentState, type Times } from "../paxos/current_state.ts";
 import {
   adoptedResults,
@@ -160,7 +160,7 @@ export class Proposer {
     // 4. Commit. This supersedes all other attempts, even those with a command that is now refused.
     // It waits for no intent: a transaction that can still be decided has finished this proposal.
     this.#proposed = [results];
-    const { acked } = await (replicas.ignoringIntents().store([entry])[0] as Promise<Acks>);
+    const { acked } = await replicas.ignoringIntents().store(entry);
     this.#node.shrinker.shrinkUpdate(key, ballot, proposal);
     decided.acked = acked;
     return decided;

@@ -1,5 +1,5 @@
 import type { NodeContext } from "../context.ts";
-import { Strict } from "../coordinator/policy/strict.ts";
+import { StrictReplicas } from "../coordinator/strict_replicas.ts";
 import { expiryHorizon } from "../replica/register_expiry.ts";
 import { purgeHorizonOf } from "../replica/replica.ts";
 import { Proposer, type ProposerNode } from "./proposer.ts";
@@ -33,6 +33,6 @@ export function finishProposal(
   signal: AbortSignal,
 ): Promise<unknown> {
   // Wait for this node's vote. A quorum without it might miss the proposal, and not finish it.
-  const replicas = new Strict(context, { level: "quorum", signal, awaitsOwnVote: true });
+  const replicas = new StrictReplicas(context, { level: "quorum", signal, awaitsOwnVote: true });
   return new Proposer(proposerNodeOf(context), replicas, key, [], { signal }).decide();
 }

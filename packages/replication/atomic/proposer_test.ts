@@ -22,7 +22,7 @@ import {
 import { ClientRequest } from "../gate/client_request.ts";
 import { list } from "../coordinator/ranges/list.ts";
 import { checkOperation } from "../coordinator/operation.ts";
-import { Strict } from "../coordinator/policy/strict.ts";
+import { StrictReplicas } from "../coordinator/strict_replicas.ts";
 import type { ExecuteOptions } from "../request_coordinator.ts";
 import { BALLOT_LIFETIME_MS, proposalIn, proposalKey } from "../paxos/registers.ts";
 import { voteOnAll } from "../replica/acceptor.ts";
@@ -96,7 +96,7 @@ describe("A read-modify-write at quorum", () => {
     await incrementWithoutCommit();
     const node = cluster.nodes.find((each) => each !== roles.outsider) as TestNode;
     const { signal } = patiently();
-    const replicas = new Strict(node, { level: "quorum", signal });
+    const replicas = new StrictReplicas(node, { level: "quorum", signal });
     const reservation = nextVersion(Date.now() + 900);
     await replicas.poll({ key: "k", ballot: reservation });
     const startedAt = Date.now();
@@ -197,7 +197,7 @@ describe("A read-modify-write at quorum", () => {
     const quorum = at("quorum", new Deadline({ timeoutMs: 100 }));
     const proposer = new Proposer(
       proposerNodeOf(first),
-      new Strict(first, quorum),
+      new StrictReplicas(first, quorum),
       "k",
       [],
       quorum,

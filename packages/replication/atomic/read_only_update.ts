@@ -13,8 +13,7 @@
 // expired, or if the local replica has such a proposal.
 import type { Entry } from "@dnd/protocol";
 import { type Clock, isLive, nextVersion, secondStamp } from "@dnd/store/replica";
-import { read } from "../coordinator/read.ts";
-import type { StrictReplicas } from "../coordinator/replicas.ts";
+import type { StrictReplicas } from "../coordinator/strict_replicas.ts";
 import { isCovered, proposalIn, proposalKey } from "../paxos/registers.ts";
 import { toEntry } from "../replica/replica.ts";
 import {
@@ -38,7 +37,7 @@ export async function tryReadOnly(
   clock: Clock,
 ): Promise<Decided | undefined> {
   const readQuorum = async () => {
-    const record = (await read(replicas, [key], "value")[0])?.record;
+    const { record } = await replicas.read(key, "value");
     return record && toEntry(record);
   };
   const local = await replicas.peek(key);

@@ -9,9 +9,9 @@
 import { hasCode } from "@dnd/api";
 import { DEFERRED, type ItemResult } from "@dnd/async";
 import type { NodeContext } from "../context.ts";
-import type { IntentWaitTrace } from "../coordinator/policy/levels.ts";
-import { One } from "../coordinator/policy/one.ts";
-import { Strict } from "../coordinator/policy/strict.ts";
+import type { IntentWaitTrace } from "../coordinator/exchange/levels.ts";
+import { lookUp } from "../coordinator/lookup.ts";
+import { StrictReplicas } from "../coordinator/strict_replicas.ts";
 import { valueSizeOf } from "../replica/replica.ts";
 import { type Decided, keysOfAll, likelyEffectOf, type PendingUpdate } from "./evaluate.ts";
 import type { CommandResult } from "./key_state.ts";
@@ -128,7 +128,7 @@ export class Rounds {
     const onIntentWait = (key: string, ended: Promise<unknown>) =>
       commands.forEach(({ requester }) => requester.trace?.recordIntentWait?.(key, ended));
     const trace = { recordIntentWait: onIntentWait };
-    const replicas = new Strict(this.#context, { level: "quorum", signal, trace });
+    const replicas = new StrictReplicas(this.#context, { level: "quorum", signal, trace });
     const keys = keysOfAll(commands);
     const soleKey = keys.length === 1 ? keys[0] : undefined;
 
@@ -175,7 +175,7 @@ export class Rounds {
         return DEFERRED;
       }
       const { status, outcome, entry } = result;
-      // A command is refused either by its ticket, or because its idempotency key is outdated.
+      // A command is refused either by its permit, or because its idempotency key is outdated.
       if (status === "refused" && !hasCode((outcome as PromiseRejectedResult).reason, "outdated")) {
         this.#context.events.emit("overdueWrite");
       }
@@ -212,15 +212,13 @@ export function measureValues(
   keys: readonly string[],
   signal: AbortSignal,
 ): Promise<number[]> {
-  const replicas = new One(context, { level: "one", signal });
-  return mapInChunks(keys, (chunk) =>
-    replicas.lookUp(chunk, "version").map((lookup) =>
-      lookup.then(
-        ({ record }) => (record === undefined ? 0 : valueSizeOf(record)),
-        () => 0,
-      ),
-    ),
-  );
+  const consistency = { level: "one", signal } as const;
+  const sizeOf = (key: string) =>
+    lookUp(context, key, "version", consistency).then(
+      ({ record }) => (record === undefined ? 0 : valueSizeOf(record)),
+      () => 0,
+    );
+  return mapInChunks(keys, (chunk) => chunk.map(sizeOf));
 }
 
 /** Whether a quorum read may decide a command. It can neither find nor leave a receipt. */

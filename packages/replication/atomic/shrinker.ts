@@ -5,7 +5,7 @@
 import { sleepInBackground, withTimeout } from "@dnd/async";
 import type { PaxosMessage, Proposal } from "@dnd/protocol";
 import type { Clock } from "@dnd/store/replica";
-import type { StrictReplicas } from "../coordinator/replicas.ts";
+import type { StrictReplicas } from "../coordinator/strict_replicas.ts";
 import { RPC_TIMEOUT_MS } from "../link/link.ts";
 import { toRegister } from "../paxos/registers.ts";
 import {
@@ -115,7 +115,7 @@ export class ProposalShrinker implements Shrinker {
 
   async #mayBePinned(now: number): Promise<boolean> {
     const lookUp = async (replicas: StrictReplicas) =>
-      isPinned((await replicas.lookUp([pinKeyAt(now)], "header")[0])?.record?.version, now);
+      isPinned((await replicas.lookUp(pinKeyAt(now), "header")).record?.version, now);
     // Take any failure for a pin. The records wait, and the pin is read again.
     return this.#call(lookUp).catch(() => true);
   }
@@ -124,9 +124,9 @@ export class ProposalShrinker implements Shrinker {
   async #store(messages: readonly PaxosMessage[]): Promise<void> {
     await mapInChunks(messages, (chunk) => [
       // Ignoring a failure is safe: repairs spread what any replica has, or else the sweep comes.
-      this.#call((replicas) => Promise.allSettled(replicas.store(chunk.map(toRegister)))).catch(
-        () => undefined,
-      ),
+      this.#call((replicas) =>
+        Promise.allSettled(chunk.map((each) => replicas.store(toRegister(each)))),
+      ).catch(() => undefined),
     ]);
   }
 

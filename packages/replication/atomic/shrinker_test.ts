@@ -4,7 +4,7 @@ import { recordKey } from "@dnd/protocol";
 import { nextVersion } from "@dnd/store/replica";
 import { expect } from "chai";
 import { StaticCluster } from "../_test_utils.ts";
-import { Strict } from "../coordinator/policy/strict.ts";
+import { StrictReplicas } from "../coordinator/strict_replicas.ts";
 import { MIN_SHRINK_BYTES } from "../paxos/shrinking.ts";
 import { ProposalShrinker } from "./shrinker.ts";
 
@@ -14,7 +14,8 @@ describe("ProposalShrinker", () => {
     const node = cluster.node(0);
     const { clock } = node.map;
     const doAllPlacePins = mock.fn(() => false);
-    const replicasFor = (signal: AbortSignal) => new Strict(node, { level: "quorum", signal });
+    const replicasFor = (signal: AbortSignal) =>
+      new StrictReplicas(node, { level: "quorum", signal });
     const shrinker = new ProposalShrinker({ clock, replicasFor, doAllPlacePins });
 
     const ballot = nextVersion(clock.now());

@@ -9,10 +9,10 @@ import { type Entry, partitionOf } from "@dnd/protocol";
 import { assertInvariant } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import type { Run, RunResult, WriteAck, WriteOperation } from "../coordinator/operation.ts";
-import { needsQuorum, requiredResponses, strictLevel } from "../coordinator/policy/levels.ts";
-import { awaitSecondClock } from "../coordinator/policy/lookup.ts";
-import { Strict } from "../coordinator/policy/strict.ts";
-import type { Acks } from "../coordinator/replicas.ts";
+import { needsQuorum, requiredResponses, strictLevel } from "../coordinator/exchange/levels.ts";
+import { awaitSecondClock } from "../coordinator/lookup.ts";
+import { StrictReplicas } from "../coordinator/strict_replicas.ts";
+import type { Acks } from "../coordinator/replicate.ts";
 import { toClientEntry } from "../replica/replica.ts";
 import type { UpdateGuard } from "./change.ts";
 import { reportsWrite } from "./evaluate.ts";
@@ -21,8 +21,8 @@ import { keyedSendOf } from "./recorded_response.ts";
 import type { Requester } from "./round.ts";
 import type { UpdateQueue } from "./update_queue.ts";
 
-/** What an update needs of the gate's ticket (gate/ticket.ts). */
-export interface UpdateTicket extends UpdateGuard {
+/** What an update needs of the gate's permit (gate/permit.ts). */
+export interface UpdatePermit extends UpdateGuard {
   readonly signal: AbortSignal;
   /** Which send of the request this is, from 1, if the client counts them. */
   readonly attempt: number | undefined;
@@ -52,16 +52,16 @@ type Apply = (operation: WriteOperation, position: number, signal: AbortSignal) 
 export async function update(
   context: NodeContext,
   run: Run<WriteOperation>,
-  ticket: UpdateTicket,
+  permit: UpdatePermit,
   options: UpdateOptions,
 ): Promise<RunResult<unknown>> {
   const { placement } = context;
   const { w, maxValueBytes = Infinity } = options;
-  const { attempt, arrivalTime } = ticket;
+  const { attempt, arrivalTime } = permit;
   const [{ key }] = run;
   const level = updateLevelOf(w);
   if (mustProbeReplicas(context, [key], level)) {
-    await probeReplicas(context, [key], level, ticket.signal);
+    await probeReplicas(context, [key], level, permit.signal);
   }
   const required = requiredResponses(placement, level, partitionOf(key));
   let isContended = false;
@@ -70,20 +70,19 @@ export async function update(
   // A round commits only to a majority, because updates of all consistency levels share it. If `w`
   // requires more replicas, send the committed entry again and wait for that many. Updates from the
   // same round share that write.
-  let confirmations: Map<Entry, Promise<Acks[]>> | undefined;
+  let confirmations: Map<Entry, Promise<Acks>> | undefined;
   const confirm = async (committed: Entry | undefined) => {
     assertInvariant(committed !== undefined, "a round that reports a write has committed its key");
     confirmations ??= new Map();
     const stored = confirmations.getOrInsertComputed(committed, () =>
-      Promise.all(replicasFor(context, ticket, level).store([committed])),
+      replicasFor(context, permit, level).store(committed),
     );
-    const [{ acked }] = (await stored) as [Acks];
-    return acked;
+    return (await stored).acked;
   };
 
   const apply: Apply = async (operation, position, signal) => {
     const request = toUpdateRequest(operation, maxValueBytes);
-    request.guard = ticket;
+    request.guard = permit;
     request.send = keyedSendOf(operation, {
       attempt,
       arrivalTime,
@@ -95,7 +94,7 @@ export async function update(
     request.mayLeaveShortTombstone =
       operation.op === "increment" && w !== undefined && !needsQuorum(w);
 
-    const result = await ticket.updates.submit(request, signal, ticket.request);
+    const result = await permit.updates.submit(request, signal, permit.request);
     const { status, outcome, entry, round } = result;
     isContended ||= round.contendedKeys.has(key);
     if (status === "refused") {
@@ -120,8 +119,8 @@ export async function update(
 
   const results =
     run.length === 1
-      ? [await apply(run[0], 0, ticket.signal)]
-      : await applyUntilFailure(run, apply, ticket.signal);
+      ? [await apply(run[0], 0, permit.signal)]
+      : await applyUntilFailure(run, apply, permit.signal);
   return { results, isDegraded: false, isContended, repeatCount };
 }
 
@@ -133,10 +132,10 @@ export function updateLevelOf(w: ConsistencyLevel = "quorum"): ConsistencyLevel 
 /** Returns the replicas for what a request does outside its round. */
 export function replicasFor(
   context: NodeContext,
-  { signal, request }: UpdateTicket,
+  { signal, request }: UpdatePermit,
   level: ConsistencyLevel = "quorum",
-): Strict {
-  return new Strict(context, { level, signal, trace: request.trace });
+): StrictReplicas {
+  return new StrictReplicas(context, { level, signal, trace: request.trace });
 }
 
 /** Whether a command needs {@linkcode probeReplicas} before its round. */
@@ -158,7 +157,8 @@ export async function probeReplicas(
   signal: AbortSignal,
 ): Promise<void> {
   // Query the replicas first, so that the update fails without any effect if too few are up.
-  await Promise.all(new Strict(context, { level, signal }).lookUp(keys, "version"));
+  const replicas = new StrictReplicas(context, { level, signal });
+  await Promise.all(keys.map((key) => replicas.lookUp(key, "version")));
   // Wait for a peer's time. Ballots and TTLs depend on the clock, and this node's may be wrong.
   await awaitSecondClock(context, signal);
 }

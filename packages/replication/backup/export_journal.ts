@@ -24,7 +24,7 @@ import {
   versionTime,
 } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
-import { Strict } from "../coordinator/policy/strict.ts";
+import { StrictReplicas } from "../coordinator/strict_replicas.ts";
 import { entriesOf } from "../paxos/transaction.ts";
 import { toClientEntry, toEntry } from "../replica/replica.ts";
 import { beginJournal, type EndedRecords, JOURNAL_SPAN_MS, readPages } from "./journal.ts";
@@ -144,8 +144,8 @@ export class ExportJournal {
 
     while (unread.length > 0) {
       const keys = unread.splice(-KEYS_PER_READ_GROUP);
-      const replicas = new Strict(this.#context, { level: "quorum", signal });
-      const found = await Promise.all(replicas.lookUp(keys, "value"));
+      const replicas = new StrictReplicas(this.#context, { level: "quorum", signal });
+      const found = await Promise.all(keys.map((key) => replicas.lookUp(key, "value")));
 
       for (const [position, key] of keys.entries()) {
         const record = found[position]?.record;

@@ -23,9 +23,9 @@ import {
   type RpcResponse,
 } from "@dnd/protocol";
 import type { NodeContext } from "../context.ts";
-import { needsQuorum, requiredResponses } from "../coordinator/policy/levels.ts";
-import { Strict } from "../coordinator/policy/strict.ts";
-import { countReplicas, isQuorum } from "../coordinator/policy/tally.ts";
+import { needsQuorum, requiredResponses } from "../coordinator/exchange/levels.ts";
+import { StrictReplicas } from "../coordinator/strict_replicas.ts";
+import { countReplicas, isQuorum } from "../coordinator/exchange/tally.ts";
 import { BALLOT_LIFETIME_MS, proposalIn, proposalKey } from "../paxos/registers.ts";
 import { gapLeftBy, PIN_MARGIN_MS } from "../paxos/shrinking.ts";
 import { decodeDecision, entriesOf, findOutcome } from "../paxos/transaction.ts";
@@ -194,7 +194,8 @@ function hasQuorums({ placement }: NodeContext, listings: readonly Listing[]): b
     const responses = new Map(
       listings.map(({ memberId, covered }) => [memberId, { isInSync: covered.has(partition) }]),
     );
-    const counts = countReplicas(responses, placement.routingTable.replicasOf(partition));
+    const registered = placement.routingTable.replicasOf(partition);
+    const counts = countReplicas({ registered, responseOf: (id) => responses.get(id) });
     if (!isQuorum(counts, requiredResponses(placement, "quorum", partition))) {
       return false;
     }
@@ -208,17 +209,17 @@ async function readDecisions(
   records: readonly string[],
   signal: AbortSignal,
 ): Promise<Decision[]> {
-  const replicas = new Strict(context, { level: "quorum", signal });
+  const replicas = new StrictReplicas(context, { level: "quorum", signal });
 
   async function readDecision(record: string): Promise<Decision | undefined> {
-    const tombstone = (await replicas.lookUp([record], "header")[0])?.record;
+    const tombstone = (await replicas.lookUp(record, "header")).record;
     if (tombstone === undefined) {
       return context.settler.settle(record, signal);
     }
 
     // A stored decision may have lost to an abort. Once the transaction has ended, a majority has
     // the outcome, so the highest proposal of a quorum shows it without a round of Paxos.
-    const found = (await replicas.lookUp([proposalKey(record)], "value")[0])?.record;
+    const found = (await replicas.lookUp(proposalKey(record), "value")).record;
     const register = found && toEntry(found);
     const accepted = register && proposalIn(register);
     const { decision } = findOutcome([

@@ -1,7 +1,7 @@
 // Keeps the records of transactions from shrinking while a backup runs (paxos/shrinking.ts).
 import { clearInterval, performance, setInterval, withTimeout } from "@dnd/async";
 import type { NodeContext } from "../context.ts";
-import { Strict } from "../coordinator/policy/strict.ts";
+import { replicate } from "../coordinator/replicate.ts";
 import { BALLOT_LIFETIME_MS } from "../paxos/registers.ts";
 import { PIN_MARGIN_MS, PIN_MS, pinEntries } from "../paxos/shrinking.ts";
 
@@ -37,8 +37,10 @@ export class BackupPin {
   /** Makes the pin last until a time, even if it is released. Returns whether that has worked. */
   async extend(until: number): Promise<boolean> {
     const entries = pinEntries(this.#context.map.clock.now(), until);
-    const store = (signal: AbortSignal) =>
-      Promise.all(new Strict(this.#context, { level: "quorum", signal }).store(entries));
+    const store = (signal: AbortSignal) => {
+      const consistency = { level: "quorum", signal } as const;
+      return Promise.all(entries.map((entry) => replicate(this.#context, entry, consistency)));
+    };
     // The cause of a failure does not matter. If a record shrinks too early, the journal fails.
     return withTimeout(store, { timeoutMs: PIN_MARGIN_MS }).then(
       () => true,

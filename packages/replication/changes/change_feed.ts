@@ -18,7 +18,7 @@ import {
   type PollChangesResponse,
 } from "@dnd/protocol";
 import type { NodeContext } from "../context.ts";
-import { majorityOf } from "../coordinator/policy/levels.ts";
+import { majorityOf } from "../coordinator/exchange/levels.ts";
 import type { Peer } from "../peer.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
 import { type KeyRecord, omitsValue, toClientEntry, toEntry } from "../replica/replica.ts";

@@ -7,7 +7,7 @@ import { resultWithin } from "@dnd/async";
 import { ChangeType, partitionOf } from "@dnd/protocol";
 import { versionTime } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
-import { majorityOf, needsQuorum } from "../coordinator/policy/levels.ts";
+import { majorityOf, needsQuorum } from "../coordinator/exchange/levels.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { KeyRecord } from "../replica/replica.ts";

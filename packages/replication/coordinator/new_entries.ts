@@ -19,15 +19,15 @@ import { isWithinWindow } from "../paxos/receipts.ts";
 import type { KeyRecord } from "../replica/replica.ts";
 import { firstVersion } from "./absent_key.ts";
 import type { Run, WriteOperation } from "./operation.ts";
-import type { Found } from "./replicas.ts";
+import type { Found } from "./lookup.ts";
 import { outdatedError, outOfWindowError } from "./tags.ts";
 
 type UnconditionalWrite = WriteOperation & { op: "put" | "delete" };
 
 export type WriteRun = Run<UnconditionalWrite>;
 
-/** What a write needs of the gate's ticket (gate/ticket.ts). */
-export interface WriteTicket {
+/** What a write needs of the gate's permit (gate/permit.ts). */
+export interface WritePermit {
   readonly clock: Clock;
   /** When the write has left the gate, in milliseconds since the Unix epoch. */
   readonly issuedAt: number;
@@ -35,8 +35,10 @@ export interface WriteTicket {
   readonly repairedAt: number;
   /** Which send of the request this is, from 1, if the client counts them. */
   readonly attempt: number | undefined;
+  /** Whether the sockets must be read before {@linkcode confirm}, to see if the client has left. */
+  mayMissHangUp(run: WriteRun, found: Found): boolean;
   /** @throws {DndError} with the outcome `not-applied`, if it is too late to replace the record */
-  confirm(run: WriteRun, found: Found): Promise<void>;
+  confirm(run: WriteRun, found: Found): void;
   /** Receives each version that this node chooses. */
   recordVersion(version: string): void;
 }
@@ -46,25 +48,25 @@ export type NextEntries =
   { kind: "new" | "repeat"; entries: Entry[] } | { kind: "superseded"; error: DndError };
 
 /** @throws {DndError} `outdated` if a timestamp is not recent */
-export function entriesAfter(found: Found, run: WriteRun, ticket: WriteTicket): NextEntries {
+export function entriesAfter(found: Found, run: WriteRun, permit: WritePermit): NextEntries {
   const { isDegraded } = found;
   const entries: Entry[] = [];
   for (const operation of run) {
-    checkTimestamp(ticket.clock, operation);
+    checkTimestamp(permit.clock, operation);
     const replaces = entries.at(-1) ?? found.record;
-    const entry = entryFor(operation, ticket.issuedAt, { replaces, isDegraded });
+    const entry = entryFor(operation, permit.issuedAt, { replaces, isDegraded });
     if (operation.timestamp === undefined) {
       if (found.isFromQuorum && replaces === undefined) {
-        entry.version = firstVersion(ticket.clock, ticket.issuedAt);
+        entry.version = firstVersion(permit.clock, permit.issuedAt);
       }
-      ticket.recordVersion(entry.version);
+      permit.recordVersion(entry.version);
     }
-    entries.push(found.isFromQuorum ? entry : withSafeGrace(entry, found, ticket));
+    entries.push(found.isFromQuorum ? entry : withSafeGrace(entry, found, permit));
   }
 
   return found.record === undefined || run[0].timestamp === undefined
     ? { kind: "new", entries }
-    : compareTimestamps(entries, found.record, ticket.attempt);
+    : compareTimestamps(entries, found.record, permit.attempt);
 }
 
 /** @throws {DndError} `outdated` unless this node can tell that the timestamp is recent */
@@ -98,7 +100,7 @@ function entryFor(
 }
 
 /** Keeps the tombstone of an entry that may reach few replicas from being purged too early. */
-function withSafeGrace(entry: Entry, { isDegraded }: Found, ticket: WriteTicket): Entry {
+function withSafeGrace(entry: Entry, { isDegraded }: Found, permit: WritePermit): Entry {
   if (isDegraded && entry.shortTombstone === true) {
     // The replicas that were not reached may have an older value, which would outlast it.
     entry.shortTombstone = false;
@@ -106,7 +108,7 @@ function withSafeGrace(entry: Entry, { isDegraded }: Found, ticket: WriteTicket)
   // If no peer agrees with this node's clock, restart a backdated tombstone's grace period. A slow
   // clock could otherwise date a delete before the purge horizon, and this node would purge it
   // before any peer has it.
-  return ticket.clock.isUnsupported ? restartGraceIfLate(entry, ticket.repairedAt) : entry;
+  return permit.clock.isUnsupported ? restartGraceIfLate(entry, permit.repairedAt) : entry;
 }
 
 /** Judges a run with timestamps by its last entry, which overwrites the others anyway. */

@@ -17,7 +17,7 @@ import {
 } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import { checkContent, checkKey, checkTtl } from "@dnd/store/replica";
-import type { Acks } from "./replicas.ts";
+import type { Acks } from "./replicate.ts";
 import { checkTag } from "./tags.ts";
 
 /** `ifMatch` and `ifNoneMatch` may list several versions, separated by commas. */

@@ -4,48 +4,47 @@
 // The version is fixed before the entry is sent to any replica. A request that is delayed in the
 // network is therefore still the same, old write when it arrives.
 import { DndError } from "@dnd/api";
+import { nextPoll } from "@dnd/async";
 import { isLive } from "@dnd/store/replica";
+import type { NodeContext } from "../context.ts";
 import { toClientEntry } from "../replica/replica.ts";
-import { entriesAfter, type WriteRun, type WriteTicket } from "./new_entries.ts";
+import type { Consistency } from "./exchange/levels.ts";
+import { lookUp } from "./lookup.ts";
+import { entriesAfter, type WriteRun, type WritePermit } from "./new_entries.ts";
 import type { RunResult, WriteAck } from "./operation.ts";
-import type { Acks, Found, Replicas } from "./replicas.ts";
+import { type Acks, replicate } from "./replicate.ts";
 
-/** Coordinates unconditional writes. Those of one key share both phases, and their outcome. */
-export function write(
-  replicas: Replicas,
-  runs: readonly WriteRun[],
-  ticket: WriteTicket,
-): Promise<RunResult<WriteAck>>[] {
-  const keys = runs.map(([{ key }]) => key);
-  const lookups = replicas.lookUp(keys, "version");
+/** Coordinates unconditional writes of one key. They share both phases, and their outcome. */
+export async function write(
+  context: NodeContext,
+  run: WriteRun,
+  permit: WritePermit & Consistency,
+): Promise<RunResult<WriteAck>> {
+  const found = await lookUp(context, run[0].key, "version", permit);
+  if (permit.mayMissHangUp(run, found)) {
+    await nextPoll();
+  }
+  permit.confirm(run, found);
 
-  return runs.map(async (run, position) => {
-    const found = await (lookups[position] as Promise<Found>);
-    await ticket.confirm(run, found);
+  const next = entriesAfter(found, run, permit);
+  if (next.kind === "superseded") {
+    const results = run.map(() => ({ status: "rejected", reason: next.error }) as const);
+    return { results, isDegraded: found.isDegraded };
+  }
 
-    const next = entriesAfter(found, run, ticket);
-    if (next.kind === "superseded") {
-      const results = run.map(() => ({ status: "rejected", reason: next.error }) as const);
-      return { results, isDegraded: found.isDegraded };
-    }
+  // Store every entry, although the last one supersedes the others, so that watchers see them.
+  const writes = next.entries.map((entry) => replicate(context, entry, permit));
+  const acks = await (writes.length === 1 ? (writes[0] as Promise<Acks>) : lastOf(writes));
 
-    // Store every entry, although the last one supersedes the others, so that watchers see them.
-    const {
-      isDegraded,
-      acked,
-      required,
-      replicas: count,
-    } = await lastOf(replicas.store(next.entries));
-
-    const now = ticket.clock.now();
-    const results = next.entries.map((entry, at) => {
-      const existed = isLive(at === 0 ? found.record : next.entries[at - 1], now);
-      const value = { entry: toClientEntry(entry), existed, acked, required, replicas: count };
-      return { status: "fulfilled", value } as const;
-    });
-    const repeatCount = next.kind === "repeat" ? run.length : 0;
-    return { results, isDegraded: found.isDegraded || isDegraded, repeatCount };
+  const { acked, required, replicas } = acks;
+  const now = permit.clock.now();
+  const results = next.entries.map((entry, at) => {
+    const existed = isLive(at === 0 ? found.record : next.entries[at - 1], now);
+    const value = { entry: toClientEntry(entry), existed, acked, required, replicas };
+    return { status: "fulfilled", value } as const;
   });
+  const repeatCount = next.kind === "repeat" ? run.length : 0;
+  return { results, isDegraded: found.isDegraded || acks.isDegraded, repeatCount };
 }
 
 /**
@@ -53,10 +52,6 @@ export function write(
  * `not-applied` only if none of the writes had an effect.
  */
 async function lastOf(writes: Promise<Acks>[]): Promise<Acks> {
-  if (writes.length === 1) {
-    return await (writes[0] as Promise<Acks>);
-  }
-
   const results = await Promise.allSettled(writes);
   const last = results.at(-1) as PromiseSettledResult<Acks>;
   if (last.status === "fulfilled") {

@@ -6,8 +6,8 @@ import { partitionOf } from "@dnd/protocol";
 import type { Stage } from "./bulkhead.ts";
 import type { OperationClass } from "./concurrency_limits.ts";
 import { type NodeContext, replicaOf } from "../context.ts";
-import { isOutOfReach } from "../coordinator/policy/availability.ts";
-import { majorityOf, needsQuorum } from "../coordinator/policy/levels.ts";
+import { isOutOfReach } from "../coordinator/exchange/availability.ts";
+import { majorityOf, needsQuorum } from "../coordinator/exchange/levels.ts";
 
 type Demand = Pick<OperationClass, "kind" | "level">;
 

@@ -44,21 +44,21 @@ export type Stage = "waiting" | "running";
 /** What a bulkhead needs to know of an operation. */
 export interface Claim {
   /** Ends the wait for a share. */
-  signal: AbortSignal;
+  readonly signal: AbortSignal;
   /** Whether the operation would wait, or is waiting, for a failed disk or peer. */
-  isBlocked: (stage: Stage) => boolean;
+  isBlocked(stage: Stage): boolean;
   /** The size of its values, which count towards the allowance. With 0, it is never refused. */
-  inputBytes: number;
+  readonly inputBytes: number;
   /**
    * Called before the operation joins an overloaded queue that its caller could not have checked in
    * advance. It throws to refuse the operation.
    */
-  onOverload?: (() => void) | undefined;
+  onOverload?(): void;
 }
 
 export interface Share {
-  /** What is left of it. */
-  bytes: number;
+  readonly bulkhead: Bulkhead;
+  readonly bytes: number;
   readonly claim: Claim;
 }
 
@@ -125,12 +125,6 @@ export class Bulkhead {
       throw error;
     }
     this.#running.set(share, this.#blocked);
-  }
-
-  /** Returns a part of a running operation's share. */
-  shrink(share: Share, bytes: number): void {
-    share.bytes -= bytes;
-    this.#running.get(share)?.release(bytes);
   }
 
   /** Does nothing for a share that is not held. */

@@ -3,6 +3,7 @@ import { Semaphore, sleep, withTimeout } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
 import { LiveCluster, type LiveNode, patiently, textEntry, textOf } from "../_test_utils.ts";
+import { runWithin } from "./_test_utils.ts";
 import { BLOCKED_INPUT_BYTES, Bulkhead, BULKHEAD_BYTES } from "./bulkhead.ts";
 import { ClientRequest } from "./client_request.ts";
 import { ConcurrencyLimits } from "./concurrency_limits.ts";
@@ -34,6 +35,7 @@ describe("Bulkhead", () => {
   it("limits the blocked operations too, and lets the others pass them", async () => {
     const bulkhead = new Bulkhead(new Semaphore(BLOCKED_INPUT_BYTES));
     const shareOf = (isBlocked: boolean) => ({
+      bulkhead,
       bytes: BULKHEAD_BYTES / 4,
       claim: { signal: new AbortController().signal, isBlocked: () => isBlocked, inputBytes: 0 },
     });
@@ -58,11 +60,16 @@ describe("Operations that wait for a failed part", () => {
       const end = new AbortController();
       const hang = new Promise((resolve) => end.signal.addEventListener("abort", resolve));
       const write = (level: "one" | "quorum" | "all", isBlocked: boolean) =>
-        limits.run({ kind: "write", level, bytes }, async () => void (isBlocked && (await hang)), {
-          request: new ClientRequest(),
-          signal: end.signal,
-          isBlocked: () => isBlocked,
-        });
+        runWithin(
+          limits,
+          { kind: "write", level, bytes },
+          async () => void (isBlocked && (await hang)),
+          {
+            request: new ClientRequest(),
+            signal: end.signal,
+            isBlocked: () => isBlocked,
+          },
+        );
       setMaxListeners(0, end.signal);
 
       const errors: unknown[] = [];

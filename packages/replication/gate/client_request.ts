@@ -1,7 +1,7 @@
 // One object stands for a client's request, from the front end that has received it to the gate
 // (gate.ts), which asks it after each wait whether to go on.
 //
-// The layers below know only its ticket (ticket.ts). That can still refuse a write which is
+// The layers below know only its permit (permit.ts). That can still refuse a write which is
 // overdue, until the write has its version. From then on, replication outlives the request.
 import { DEADLINE_GRACE_MS, DEFAULT_TIMEOUT_MS, DndError } from "@dnd/api";
 import {
@@ -227,19 +227,20 @@ export class ClientRequest<T extends RequestTrace = RequestTrace> {
    * Runs work with a signal that aborts at the deadline. The result settles a grace period later
    * even if the work ignores its signal, for example because the disk has stalled.
    *
-   * @param shared saves a timer and a signal for each request, if there are many
    * @throws {DndError} the error of the work, or `timeout`
    * @throws the reason of the request's signal, if that aborts
    */
-  withinDeadline<R>(
-    work: (signal: AbortSignal) => Promise<R>,
-    shared?: SharedDeadlines,
-  ): Promise<R> {
-    if (this.#deadline !== undefined) {
-      return this.#deadline.wait(work(this.#deadline.signal));
-    }
-    const options = this.#timeoutOptions;
-    return shared === undefined ? withTimeout(work, options) : shared.run(work, options);
+  withinDeadline<R>(work: (signal: AbortSignal) => Promise<R>): Promise<R> {
+    return this.#deadline === undefined
+      ? withTimeout(work, this.#timeoutOptions)
+      : this.#deadline.wait(work(this.#deadline.signal));
+  }
+
+  /** Returns a deadline that others own, which saves a timer and a signal, if one fits. */
+  borrowDeadline(shared: SharedDeadlines): Deadline | undefined {
+    return (
+      this.#deadline ?? (this.signal === undefined ? shared.after(this.remainingMs) : undefined)
+    );
   }
 
   /** Returns a deadline that the parts of this request can share. The caller must release it. */

@@ -1,4 +1,4 @@
-// Decides when the operations on a set of keys start, so that the running ones fit into memory.
+// Decides when operations start, so that the running ones fit into memory.
 //
 // Each operation takes a share of one bulkhead (bulkhead.ts). Operations are separated by what can
 // make them slow, so that a hung disk, a hung replica or a large value holds up only those that
@@ -75,11 +75,8 @@ export interface RoundSize {
   measureValue(): Promise<number>;
 }
 
-interface RunOptions extends Pick<Claim, "signal" | "isBlocked"> {
-  request: ClientRequest;
-  /** Whether the cache has the answer. Such a read ends at once, so it never joins a queue. */
-  isCached?: (() => boolean) | undefined;
-}
+/** A read takes the share of at most this many keys, until it knows the sizes of its values. */
+const MAX_COUNTED_KEYS = 32;
 
 function bulkheadsByLevel(allowance: Semaphore): Record<"one" | "quorum" | "all", Bulkhead> {
   return {
@@ -115,53 +112,12 @@ export class ConcurrencyLimits {
     return this.#bulkheadOf(operation).isOverloaded;
   }
 
-  /**
-   * Runs reads or unconditional writes once they have their share.
-   *
-   * @param work may return the part of each key that has ended
-   * @throws {DndError} `timeout` if the signal aborts first; `too-many-requests` if too many
-   *   writes are blocked; the refusal of the request
-   */
-  async run<T>(
-    operation: OperationClass,
-    work: (releaseKey?: () => void) => Promise<T>,
-    options: RunOptions,
-  ): Promise<T> {
-    const { request, signal, isBlocked, isCached } = options;
-    const bulkhead = this.#bulkheadOf(operation);
-    const isCheap = operation.kind === "write" && request.isBatched;
-    const { bytes, keyCount = 1 } = operation;
-    const keyBytes = Math.max(Math.ceil(bytes / keyCount), isCheap ? MIN_BYTES : REQUEST_BYTES);
-    const share: Share = {
-      bytes: keyBytes * keyCount,
-      claim: {
-        signal,
-        isBlocked,
-        inputBytes: bytes,
-        onOverload: () => request.shedIfRetryable(),
-      },
-    };
-
-    const hasToWait = !bulkhead.tryAcquire(share);
-    if (hasToWait) {
-      if (isCached?.() === true) {
-        return await work();
-      }
-      await bulkhead.acquire(share).catch((error: unknown) => {
-        // Prefer the caller's refusal, which tells its client to retry instead of waiting longer.
-        request.start();
-        throw error;
-      });
-    }
-
-    try {
-      if (hasToWait) {
-        request.start();
-      }
-      return await work(() => bulkhead.shrink(share, keyBytes));
-    } finally {
-      bulkhead.release(share);
-    }
+  /** Returns the share that a read or an unconditional write has to acquire. */
+  shareOf(operation: OperationClass, claim: Claim, { isBatched }: ClientRequest): Share {
+    const { kind, bytes, keyCount = 1 } = operation;
+    const keyBytes = kind === "write" && isBatched ? MIN_BYTES : REQUEST_BYTES;
+    const minBytes = keyBytes * Math.min(keyCount, MAX_COUNTED_KEYS);
+    return { bulkhead: this.#bulkheadOf(operation), bytes: Math.max(bytes, minBytes), claim };
   }
 
   /** Shrinks the share of a running read while it waits for a replica to send a large value. */
@@ -173,20 +129,28 @@ export class ConcurrencyLimits {
    * Runs the read of values whose size a transaction has found, once they have a share. The one
    * with which it has started covers only small values.
    *
-   * @throws {DndError} as {@linkcode run}
+   * @throws {DndError} as {@linkcode acquireFor}
    */
-  runLoad<T>(
+  async runLoad<T>(
     bytes: number,
     load: () => Promise<T>,
-    options: Omit<RunOptions, "isBlocked">,
+    { request, signal }: { request: ClientRequest; signal: AbortSignal },
   ): Promise<T> {
+    if (bytes <= MEDIUM_VALUE_BYTES) {
+      return await load();
+    }
+
     // It is not blocked, because a majority has just sent the sizes.
-    return bytes > MEDIUM_VALUE_BYTES
-      ? this.run({ kind: "read", level: "quorum", bytes }, load, {
-          ...options,
-          isBlocked: () => false,
-        })
-      : load();
+    const claim = { signal, inputBytes: bytes, isBlocked: () => false };
+    const share = { bulkhead: this.#largeReads, bytes, claim };
+    try {
+      if (!share.bulkhead.tryAcquire(share)) {
+        await acquireFor(request, share);
+      }
+      return await load();
+    } finally {
+      share.bulkhead.release(share);
+    }
   }
 
   /**
@@ -208,16 +172,16 @@ export class ConcurrencyLimits {
     }
 
     // Look the size up within the share of a small round, which most rounds then simply keep.
-    let bulkhead = this.#rounds.small;
-    let share = { bytes: REQUEST_BYTES, claim };
-    await bulkhead.acquire(share);
+    let share: Share = { bulkhead: this.#rounds.small, bytes: REQUEST_BYTES, claim };
+    if (!share.bulkhead.tryAcquire(share)) {
+      await share.bulkhead.acquire(share);
+    }
 
     try {
-      const needed = this.#shareOf(size, await size.measureValue());
-      if (needed.bulkhead !== bulkhead || needed.bytes > share.bytes) {
-        bulkhead.release(share);
-        bulkhead = needed.bulkhead;
-        share = { bytes: needed.bytes, claim };
+      const { bulkhead, bytes } = this.#roundShareOf(size, await size.measureValue());
+      if (bulkhead !== share.bulkhead || bytes > share.bytes) {
+        share.bulkhead.release(share);
+        share = { bulkhead, bytes, claim };
 
         const isUnforeseen = bulkhead !== this.#roundsOf(Math.max(...size.inputBytes));
         if (isUnforeseen && bulkhead.isOverloaded) {
@@ -227,11 +191,11 @@ export class ConcurrencyLimits {
       }
       return await round();
     } finally {
-      bulkhead.release(share);
+      share.bulkhead.release(share);
     }
   }
 
-  #shareOf(size: RoundSize, valueBytes: number): { bulkhead: Bulkhead; bytes: number } {
+  #roundShareOf(size: RoundSize, valueBytes: number): { bulkhead: Bulkhead; bytes: number } {
     const { keys } = size;
     const largestBytes = Math.max(valueBytes, ...size.inputBytes);
     const totalBytes = size.inputBytes.reduce(
@@ -247,15 +211,13 @@ export class ConcurrencyLimits {
     return { bulkhead, bytes: Math.max(bytes, REQUEST_BYTES) };
   }
 
-  #bulkheadOf({ kind, level, bytes, keyCount = 1 }: OperationClass): Bulkhead {
+  #bulkheadOf({ kind, level, bytes }: OperationClass): Bulkhead {
     const replicas = awaitedReplicas(level);
     switch (kind) {
       case "read":
         return bytes > MEDIUM_VALUE_BYTES ? this.#largeReads : this.#reads[replicas];
       case "write":
-        return bytes / keyCount > MEDIUM_VALUE_BYTES
-          ? this.#largeWrites
-          : this.#smallWrites[replicas];
+        return bytes > MEDIUM_VALUE_BYTES ? this.#largeWrites : this.#smallWrites[replicas];
       case "update":
         return this.#roundsOf(bytes);
     }
@@ -263,6 +225,21 @@ export class ConcurrencyLimits {
 
   #roundsOf(bytes: number): Bulkhead {
     return bytes <= SMALL_VALUE_BYTES ? this.#rounds.small : this.#rounds.large;
+  }
+}
+
+/**
+ * Waits for a share. The caller must release it, even if this throws.
+ *
+ * @throws {DndError} `timeout` if the signal aborts first; `too-many-requests` if too many writes
+ *   are blocked; the refusal of the request
+ */
+export async function acquireFor(request: ClientRequest, share: Share): Promise<void> {
+  try {
+    await share.bulkhead.acquire(share);
+  } finally {
+    // A refusal replaces a timeout, because it tells the client to retry instead of waiting longer.
+    request.start();
   }
 }
 

@@ -3,6 +3,7 @@ import { DndError } from "@dnd/api";
 import { performance, sleep } from "@dnd/async";
 import { expect } from "chai";
 import { failureOf, patiently } from "../_test_utils.ts";
+import { runWithin } from "./_test_utils.ts";
 import { ClientRequest, REJECTIONS } from "./client_request.ts";
 import { ConcurrencyLimits, type OperationClass, type RoundSize } from "./concurrency_limits.ts";
 
@@ -54,7 +55,7 @@ describe("ConcurrencyLimits", () => {
     for (let index = 0; index < count; index++) {
       const ended =
         "kind" in demand
-          ? limits.run(demand, start, { request, signal, isBlocked })
+          ? runWithin(limits, demand, start, { request, signal, isBlocked })
           : limits.runRound(demand, start, {
               signal,
               isBlocked,
@@ -77,14 +78,6 @@ describe("ConcurrencyLimits", () => {
     await countStarted(200, write(100));
 
     expect(await countStarted(200, read("one"))).to.equal(128);
-  });
-
-  it("answers a cached read while other reads are stuck", async () => {
-    await countStarted(200, read("one"));
-
-    const options = { ...patiently(), isBlocked, isCached: () => true };
-
-    expect(await limits.run(read("one"), async () => "Jack", options)).to.equal("Jack");
   });
 
   it("lets the caller shed small patches of large documents, but not other updates", async () => {
@@ -165,7 +158,7 @@ describe("ConcurrencyLimits", () => {
     await countStarted(1, write(8 * MIB));
     const controller = new AbortController();
 
-    const waiting = limits.run(write(MIB), hang, {
+    const waiting = runWithin(limits, write(MIB), hang, {
       ...patiently(),
       signal: controller.signal,
       isBlocked,
@@ -180,7 +173,7 @@ describe("ConcurrencyLimits", () => {
     const request = new ClientRequest({ client: { hasBackpressure: false, hasLeft: () => true } });
     void countStarted(1, write(8 * MIB), () => sleep(10));
 
-    const dropped = limits.run(write(MIB), hang, { ...patiently(), request, isBlocked });
+    const dropped = runWithin(limits, write(MIB), hang, { ...patiently(), request, isBlocked });
 
     expect(await failureOf(dropped)).to.equal(REJECTIONS["queue-timeout"]);
     expect(await countStarted(8, write(MIB))).to.equal(8);

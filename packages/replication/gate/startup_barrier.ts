@@ -56,20 +56,22 @@ export class StartupBarrier {
   }
 
   /**
-   * Runs a request. During startup, it is retried until the signal aborts, as long as it fails
-   * for lack of replicas and has had no effect.
+   * Waits until a request may be tried.
    *
-   * @param writtenKeys the keys that the request may write. Default: none.
+   * @param writtenKeys the keys that the request may write
+   * @param cause why its previous attempt has failed, if {@linkcode isRetryable} has allowed another
+   * @param check throws if the request would fail anyway
    * @throws {DndError} `not-ready` at the deadline or without a cluster,
    *   `closed` after {@linkcode close}
    */
-  async run<T>(
-    request: () => Promise<T>,
+  async wait(
     signal: AbortSignal,
-    writtenKeys: readonly string[] = [],
-  ): Promise<T> {
+    writtenKeys: readonly string[],
+    cause: unknown,
+    check: () => void,
+  ): Promise<void> {
     const partitions = new Set(writtenKeys.map((key) => partitionOf(key)));
-    let cause: unknown;
+    let hasJustFailed = cause !== undefined;
 
     while (this.#state === "starting") {
       const { hasJoined, livePeers } = this.#placement;
@@ -81,11 +83,12 @@ export class StartupBarrier {
 
       try {
         const canRoute = partitions.values().every((partition) => this.#canRouteWrite(partition));
-        if (hasJoined && canRoute && this.#progress.isClockSettled()) {
-          return await request();
+        if (hasJoined && canRoute && this.#progress.isClockSettled() && !hasJustFailed) {
+          check();
+          return;
         }
       } catch (error) {
-        if (!this.#isRetryable(error)) {
+        if (!this.isRetryable(error)) {
           throw error;
         }
         cause = error;
@@ -95,6 +98,7 @@ export class StartupBarrier {
         throw this.#closeReason;
       }
       await this.#nextPoll(signal);
+      hasJustFailed = false;
       if (signal.aborted) {
         if (!this.#placement.hasJoined) {
           throw notJoinedError();
@@ -113,7 +117,6 @@ export class StartupBarrier {
         new DndError("closed", "The node is closed", { outcome: "not-applied" })
       );
     }
-    return request();
   }
 
   /** Restarts the startup period, for a node that only now starts to look for its peers. */
@@ -143,7 +146,7 @@ export class StartupBarrier {
    * Whether a request has failed without effect, for a reason that may end with the startup. A
    * missed quorum is retried only until this node has caught up, as its peers may be starting too.
    */
-  #isRetryable(error: unknown): boolean {
+  isRetryable(error: unknown): boolean {
     if (!(error instanceof DndError) || error.outcome !== "not-applied") {
       return false;
     }

@@ -23,7 +23,7 @@ import {
 import { assertInvariant } from "@dnd/store/replica";
 import type { ReplicationEmitter } from "../events.ts";
 import type { Peer } from "../peer.ts";
-import { priorityOf, RPCS } from "../rpc/catalog.ts";
+import { MESSAGES, priorityOf, RPCS } from "../rpc/catalog.ts";
 import { EXECUTING_NOTICE_MS } from "../rpc/connection_table.ts";
 import type { PeerTransport } from "../rpc/transport.ts";
 import { PROGRESS_INTERVAL_MS } from "../rpc/websocket.ts";
@@ -75,6 +75,8 @@ export interface CallOptions {
   timeoutMs?: number | undefined;
   /** Marks a large transfer, and is called whenever its bytes have moved. */
   onProgress?: (() => void) | undefined;
+  /** See `TransportRequest`. Default: false. */
+  isSmall?: boolean | undefined;
 }
 
 export interface LinkOptions {
@@ -218,10 +220,10 @@ export class Link {
     options: CallOptions = {},
   ): Promise<RpcResponse<Name>> {
     const { reveals } = RPCS[name];
-    const body = encodeUnchecked(`${name}Request`, request);
+    const body = encodeUnchecked(MESSAGES[name].request, request);
     const isPaced = priorityOf(name, request) === "paced";
     if (reveals === "nothing") {
-      return decode(`${name}Response`, await this.#send(name, body, isPaced, options));
+      return decode(MESSAGES[name].response, await this.#send(name, body, isPaced, options));
     }
 
     const attempt = this.#breaker.begin({ isFast: reveals !== "failure" && !isPaced });
@@ -236,7 +238,7 @@ export class Link {
       throw error;
     }
     this.#breaker.end(attempt, "answered");
-    return decode(`${name}Response`, response);
+    return decode(MESSAGES[name].response, response);
   }
 
   /** Sends a read of no keys. Skips a peer that is down, because gossip detects its return. */
@@ -253,7 +255,7 @@ export class Link {
     name: RpcName,
     body: Uint8Array,
     isPaced: boolean,
-    { signal, timeoutMs = RPC_TIMEOUT_MS, onProgress }: CallOptions,
+    { signal, timeoutMs = RPC_TIMEOUT_MS, onProgress, isSmall = false }: CallOptions,
   ): Promise<Uint8Array> {
     signal?.throwIfAborted();
     const { transport, events } = this.#options;
@@ -292,6 +294,7 @@ export class Link {
           name,
           body,
           isPaced,
+          isSmall,
           signal: controller.signal,
           onProgress: recordProgress,
         };

@@ -20,11 +20,12 @@ import {
 } from "@dnd/protocol";
 import { compareVersions } from "@dnd/store/replica";
 import type { CallOptions } from "../link/link.ts";
-import { PartitionSet } from "../placement/partition_set.ts";
+import { hasPartition } from "../placement/partition_set.ts";
 import { unreadableError } from "../replica/read.ts";
 import type { KeyRecord, ReadDetail, ReadResponse } from "../replica/replica.ts";
 import { batchPriority } from "../rpc/transport.ts";
 import { MEDIUM_VALUE_BYTES } from "../rpc/size_classes.ts";
+import type { LaneOptions } from "./outbox.ts";
 
 /** A fetch counts as stalled after this much silence, in addition to the round trip. */
 const STALL_THRESHOLD_MS = 1_000;
@@ -38,9 +39,10 @@ export interface ReplicaReadOptions {
   isNeeded?: () => boolean;
 }
 
-interface Lookup {
+export interface Lookup {
   key: string;
   detail: ReadDetail;
+  /** A value is sent only if it is newer than this. Empty if the coordinator has none. */
   knownVersion: string;
   priority: Priority | undefined;
 }
@@ -60,29 +62,29 @@ interface SharedFetch {
 type Send = (request: RpcRequest<"Read">, options?: CallOptions) => Promise<RpcResponse<"Read">>;
 
 export class ReadQueue {
-  /** Queues a lookup. */
-  readonly lookUp: BatchQueue<Lookup, ReadResponse> = batched(
-    (lookups: Lookup[]) => this.#sendLookups(lookups),
-    { sizeOf: ({ key }) => key.length, transitMs: () => this.#transitMs(), lingers: true },
-  );
+  readonly lookups: BatchQueue<Lookup, ReadResponse>;
   readonly #memberId: string;
   readonly #send: Send;
-  readonly #transitMs: () => number | undefined;
+  readonly #lane: LaneOptions;
   readonly #mediumFetches = this.#createFetchQueue();
   readonly #largeFetches = this.#createFetchQueue();
   /** The fetches that are queued or running, by {@linkcode idOf}. */
   readonly #fetches = new InFlightMap<string, SharedFetch>();
   readonly #running = new Set<{ progressAt: number }>();
 
-  constructor(memberId: string, send: Send, transitMs: () => number | undefined) {
+  constructor(memberId: string, send: Send, lane: LaneOptions) {
+    this.lookups = batched((lookups: Lookup[]) => this.#sendLookups(lookups), {
+      ...lane,
+      sizeOf: ({ key }) => key.length,
+    });
     this.#memberId = memberId;
     this.#send = send;
-    this.#transitMs = transitMs;
+    this.#lane = lane;
   }
 
   /** Whether the bytes of a fetch have stopped moving. */
   get isStalled(): boolean {
-    const threshold = performance.now() - STALL_THRESHOLD_MS - (this.#transitMs() ?? 0);
+    const threshold = performance.now() - STALL_THRESHOLD_MS - (this.#lane.transitMs() ?? 0);
     return this.#running.values().some(({ progressAt }) => progressAt < threshold);
   }
 
@@ -122,28 +124,10 @@ export class ReadQueue {
   }
 
   async #sendLookups(lookups: Lookup[]): Promise<ItemResult<ReadResponse>[]> {
-    const keys = { header: new Set<string>(), type: new Set<string>() };
-    const versionByKey = new Map<string, string>();
-    for (const { key, detail, knownVersion } of lookups) {
-      if (detail !== "value") {
-        keys[detail].add(key);
-      } else if (compareVersions(knownVersion, versionByKey.get(key) ?? knownVersion) <= 0) {
-        versionByKey.set(key, knownVersion);
-      }
-    }
-
-    const response = await this.#send({
-      lookups: [...versionByKey].map(([key, version]) => ({ key, version })),
-      headerKeys: [...keys.header],
-      keys: [...keys.type],
-      omitValues: true,
-      allowUnreadable: true,
-      priority: batchPriority(lookups),
-    });
-    const remaining = remainingKeysOf(response, keys.type.size);
-    const unreadable = new Set(response.unreadableKeys);
+    const response = await this.#send(requestFor(lookups), this.#lane);
+    const { unreadableKeys, remainingKeys } = response;
     const intents = intentsByKey(response);
-    const covered = PartitionSet.fromBytes(response.status?.inSyncPartitions);
+    const covered = response.status?.inSyncPartitions;
 
     // A key that was requested at several levels of detail has several records. Keep the most
     // detailed one, which answers all of its lookups.
@@ -153,16 +137,18 @@ export class ReadQueue {
         records.set(header.key, header);
       }
     }
-    response.entries.forEach((entry) => records.set(entry.key, entry));
+    for (const entry of response.entries) {
+      records.set(entry.key, entry);
+    }
 
     return lookups.map(({ key, detail }) => {
-      if (unreadable.has(key)) {
+      if (unreadableKeys.includes(key)) {
         return unreadableError();
       }
-      if (detail === "type" && remaining.has(key)) {
+      if (detail === "type" && remainingKeys.includes(key)) {
         return DEFERRED;
       }
-      const isInSync = covered.has(partitionOf(key));
+      const isInSync = hasPartition(covered, partitionOf(key));
       const pending = intents?.get(key);
       return { record: records.get(key), isInSync, memberId: this.#memberId, pending };
     });
@@ -173,21 +159,36 @@ export class ReadQueue {
     const request = { keys, allowUnreadable: true, priority: batchPriority(fetches) };
     const response = await this.#send(request, { onProgress });
 
-    const remaining = remainingKeysOf(response, keys.length);
+    const remaining = new Set(response.remainingKeys);
     const entries = new Map(response.entries.map((entry) => [entry.key, entry]));
     return fetches.map(({ header: { key } }) => (remaining.has(key) ? DEFERRED : entries.get(key)));
   }
 }
 
-/**
- * Returns the keys that the peer has deferred to the next RPC. Throws if it has deferred all of
- * them, because the queue would otherwise retry forever.
- */
-function remainingKeysOf({ remainingKeys }: RpcResponse<"Read">, keyCount: number): Set<string> {
-  if (keyCount > 0 && remainingKeys.length >= keyCount) {
-    throw new Error(`The replica read none of ${keyCount} requested keys`);
+/** Asks for each key once at each level of detail, and names the oldest of its known versions. */
+function requestFor(lookups: readonly Lookup[]): RpcRequest<"Read"> {
+  const values = new Map<string, Lookup>();
+  const keys = { header: new Set<string>(), type: new Set<string>() };
+  for (const lookup of lookups) {
+    const { key, detail, knownVersion } = lookup;
+    if (detail !== "value") {
+      keys[detail].add(key);
+      continue;
+    }
+    const other = values.get(key);
+    if (other === undefined || compareVersions(knownVersion, other.knownVersion) < 0) {
+      values.set(key, lookup);
+    }
   }
-  return new Set(remainingKeys);
+
+  return {
+    lookups: [...values.values()].map(({ key, knownVersion }) => ({ key, version: knownVersion })),
+    headerKeys: [...keys.header],
+    keys: [...keys.type],
+    omitValues: true,
+    allowUnreadable: true,
+    priority: batchPriority(lookups),
+  };
 }
 
 /** Returns the intents of the keys that a response reports as pending, if there are any. */

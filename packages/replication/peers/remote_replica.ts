@@ -1,7 +1,15 @@
 // Another node as a replica. The link delivers its RPCs, and this file keeps them safe: no response
 // is used before the routing tables are equal, and no entry moves to or from an outdated store.
 import { DndError } from "@dnd/api";
-import { batched, type BatchQueue, DEFERRED, type ItemResult, withTimeout } from "@dnd/async";
+import {
+  ask,
+  batched,
+  type BatchQueue,
+  DEFERRED,
+  type ItemResult,
+  type Recipient,
+  withTimeout,
+} from "@dnd/async";
 import {
   type Entry,
   type EntryHeader,
@@ -19,7 +27,7 @@ import type { ReplicationEmitter } from "../events.ts";
 import type { CallOptions, Health, Link } from "../link/link.ts";
 import { registerKey } from "../paxos/registers.ts";
 import { displayName } from "../peer.ts";
-import { PartitionSet } from "../placement/partition_set.ts";
+import { hasPartition, PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { Quarantine } from "../replica/quarantine.ts";
 import { unansweredKeys, unreadableError } from "../replica/read.ts";
@@ -30,11 +38,12 @@ import type {
   VoteResponse,
   WriteTerms,
 } from "../replica/replica.ts";
-import { drainingError } from "../replica/write.ts";
+import { drainingError, positionsOf } from "../replica/write.ts";
 import { batchPriority } from "../rpc/transport.ts";
 import { SMALL_VALUE_BYTES } from "../rpc/size_classes.ts";
-import { intentsByKey, ReadQueue, type ReplicaReadOptions } from "./read_queue.ts";
-import { ENTRY_OVERHEAD_BYTES, entryBytes, type Write, WriteQueue } from "./write_queue.ts";
+import { createOutbox, type LaneOptions } from "./outbox.ts";
+import { intentsByKey, type Lookup, ReadQueue, type ReplicaReadOptions } from "./read_queue.ts";
+import { ENTRY_OVERHEAD_BYTES, type Write, WriteQueue } from "./write_queue.ts";
 
 export interface RemoteReplicaOptions {
   placement: Placement;
@@ -49,11 +58,7 @@ export function inSyncPartitionsOf({ status }: { status?: ReplicaStatus }): Part
   return PartitionSet.fromBytes(status?.inSyncPartitions);
 }
 
-/**
- * Single-key requests are batched: those that arrive while an RPC of their kind is in flight share
- * the next one, which for a distant peer starts before the response. Each kind has a queue of
- * 100,000 requests or 64 MiB.
- */
+/** Lookups, writes and votes are batched (outbox.ts). Each queue holds 100,000, or 64 MiB. */
 export class RemoteReplica {
   /** The link without its `call`, so that no RPC bypasses the checks in {@linkcode call}. */
   readonly link: Omit<Link, "call">;
@@ -61,22 +66,29 @@ export class RemoteReplica {
   backgroundShare = 1;
   readonly #link: Link;
   readonly #node: RemoteReplicaOptions;
-  readonly #transitMs = () => this.#link.latency.transitMs;
-  readonly #writes = new WriteQueue((writes) => this.#sendWrites(writes), this.#transitMs);
+  readonly #writes: WriteQueue;
   readonly #reads: ReadQueue;
-  readonly #enqueuePaxos = this.#createPaxosQueue();
-  readonly #enqueueLargePaxos = this.#createPaxosQueue();
+  readonly #votes: Record<"small" | "large", BatchQueue<PaxosMessage, VoteResponse>>;
   readonly #enqueueTableSync = batched((digests: number[]) => this.#syncIfDifferent(digests));
 
   constructor(link: Link, node: RemoteReplicaOptions) {
     this.link = link;
     this.#link = link;
     this.#node = node;
+
+    const outbox = createOutbox(() => link.latency.transitMs);
     this.#reads = new ReadQueue(
       link.peer.id,
       (request, options) => this.call("Read", request, options),
-      this.#transitMs,
+      outbox.small,
     );
+    this.#writes = new WriteQueue((writes, lane) => this.#sendWrites(writes, lane), outbox);
+    const votesIn = (lane: LaneOptions) =>
+      batched((messages: PaxosMessage[]) => this.#sendVotes(messages, lane), {
+        ...lane,
+        sizeOf: paxosBytes,
+      });
+    this.#votes = { small: votesIn(outbox.small), large: votesIn(outbox.large) };
   }
 
   get health(): Health {
@@ -119,13 +131,8 @@ export class RemoteReplica {
     const message = Object.assign({ repairedAt: quarantine.repairedAt }, request);
     const response = await this.#link.call<Name>(name, message, options);
 
-    // Reject a read response that does not account for every key. Otherwise a peer that has not
-    // understood the request would seem to have none of the keys.
-    const isIncomplete =
-      name === "Read" &&
-      unansweredKeys(request as RpcRequest<"Read">, response as RpcResponse<"Read">).length > 0;
-    if (isIncomplete) {
-      throw new Error(`${displayName(this.#link.peer)} did not answer every key of a read`);
+    if (name === "Read") {
+      this.#checkRead(request as RpcRequest<"Read">, response as RpcResponse<"Read">);
     }
 
     const { status, table } = response as { status?: ReplicaStatus; table?: RoutingTableMessage };
@@ -138,6 +145,18 @@ export class RemoteReplica {
     // Check for an outdated peer only after the merge, which may have brought a newer horizon.
     quarantine.checkSource(name, status?.repairedAt);
     return response;
+  }
+
+  /**
+   * Rejects a response that does not account for every key, or a peer that has not understood the
+   * request would seem to have none of them. One that defers all keys would be repeated forever.
+   */
+  #checkRead(request: RpcRequest<"Read">, response: RpcResponse<"Read">): void {
+    const { length } = response.remainingKeys;
+    const defersAll = length > 0 && length >= (request.keys?.length ?? 0);
+    if (defersAll || unansweredKeys(request, response).length > 0) {
+      throw new Error(`${displayName(this.#link.peer)} did not answer every key of a read`);
+    }
   }
 
   /** Exchanges routing tables with the peer. Both sides save the merged table. */
@@ -163,25 +182,31 @@ export class RemoteReplica {
   }
 
   /**
-   * Sends a write, and resolves once the peer has it on disk. A queued write is never dropped. One
+   * Sends a write, and answers once the peer has it on disk. A queued write is never dropped. One
    * that does not fit into the queue or onto the disk, or whose RPC fails, leaves a hint.
    *
-   * @throws {DndError} `storage-full`, or `storage-failed` if the peer cannot read the key;
-   *   `overloaded` if the write has missed its deadline, which is then extended
-   * @throws {Error} if the RPC fails, the partition is draining on the peer, or the queue is full
+   * It fails as `storage-full`, as `storage-failed` if the peer cannot read the key, or as
+   * `overloaded` if it has missed its deadline, which is then extended. It also fails if the RPC
+   * does, the partition is draining on the peer, or the queue is full.
    */
-  replicate(entry: Entry, terms: WriteTerms = {}): Promise<ReplicaResponse> {
+  store(entry: Entry, terms: WriteTerms, to: Recipient<ReplicaResponse>): void {
     const { priority = "client", deadline, isDemoted } = terms;
     if (!this.hasRoomFor(entry)) {
       this.#node.events.emit("rejection", "send-queue-full");
       this.#node.hints.add(this.#link.peer.id, entry.key);
       const message = `Cannot replicate to ${displayName(this.#link.peer)}: its send queue is full`;
-      return Promise.reject(new DndError("too-many-requests", message));
+      to.receive(new DndError("too-many-requests", message));
+      return;
     }
 
     const routingDigest = this.#routingDigestFor(entry);
     const { repairedAt } = this.#node.quarantine;
-    return this.#writes.add({ entry, priority, deadline, isDemoted, routingDigest, repairedAt });
+    this.#writes.add({ entry, priority, deadline, isDemoted, routingDigest, repairedAt }, to);
+  }
+
+  /** {@linkcode store}, for a caller that waits for this one peer. */
+  replicate(entry: Entry, terms: WriteTerms = {}): Promise<ReplicaResponse> {
+    return ask((to) => this.store(entry, terms, to));
   }
 
   /**
@@ -193,13 +218,13 @@ export class RemoteReplica {
   }
 
   /** Looks a key up. Its value is included only if it is small and newer than the known one. */
-  read(
-    key: string,
-    detail: ReadDetail,
-    options: ReplicaReadOptions = {},
-    knownVersion = "",
-  ): Promise<ReadResponse> {
-    return this.#reads.lookUp({ key, detail, knownVersion, priority: options.priority }, options);
+  lookUp(lookup: Lookup, to: Recipient<ReadResponse>): void {
+    this.#reads.lookups.send(lookup, to);
+  }
+
+  /** {@linkcode lookUp}, for background work that waits for this one peer. */
+  read(key: string, detail: ReadDetail): Promise<ReadResponse> {
+    return this.#reads.lookups({ key, detail, knownVersion: "", priority: undefined });
   }
 
   /** Reads the current entry of a key whose lookup has omitted the value, if the peer still can. */
@@ -212,23 +237,16 @@ export class RemoteReplica {
     return !this.#reads.isStalled && this.#reads.isFetching(header);
   }
 
-  /** Sends a Prepare or an Accept. One that fails leaves a hint for its register. */
-  async vote(message: PaxosMessage): Promise<VoteResponse> {
-    const isLarge = paxosBytes(message) > SMALL_VALUE_BYTES;
-    try {
-      return await (isLarge ? this.#enqueueLargePaxos(message) : this.#enqueuePaxos(message));
-    } catch (error) {
-      this.#node.hints.add(this.#link.peer.id, registerKey(message));
-      throw error;
-    }
-  }
-
-  #createPaxosQueue(): BatchQueue<PaxosMessage, VoteResponse> {
-    return batched((messages: PaxosMessage[]) => this.#sendPaxos(messages), {
-      sizeOf: paxosBytes,
-      transitMs: this.#transitMs,
-      lingers: true,
-    });
+  /** Sends a Prepare or an Accept, which is never dropped. One that fails leaves a hint. */
+  vote(message: PaxosMessage, to: Recipient<VoteResponse>): void {
+    const receive = (outcome: VoteResponse | Error) => {
+      if (outcome instanceof Error) {
+        this.#node.hints.add(this.#link.peer.id, registerKey(message));
+      }
+      to.receive(outcome);
+    };
+    const size = paxosBytes(message) > SMALL_VALUE_BYTES ? "large" : "small";
+    this.#votes[size].send(message, { receive });
   }
 
   /**
@@ -242,7 +260,7 @@ export class RemoteReplica {
     return replicaIds.every(isLive) ? placement.routingTable.digest : undefined;
   }
 
-  async #sendWrites(writes: Write[]): Promise<(ReplicaResponse | Error)[]> {
+  async #sendWrites(writes: Write[], lane: LaneOptions): Promise<(ReplicaResponse | Error)[]> {
     const entries = writes.map(({ entry }) => entry);
     let response: RpcResponse<"Replicate">;
     try {
@@ -252,16 +270,17 @@ export class RemoteReplica {
       const routingDigest = writes.every((write) => write.routingDigest === digest)
         ? digest
         : undefined;
-      response = await this.call("Replicate", {
+      const request = {
         update: { entries },
         priority: batchPriority(writes),
         routingDigest,
         deadlines: writes.map(({ deadline }) => deadline?.time ?? 0),
-        demotedEntries: writes.flatMap(({ isDemoted }, position) => (isDemoted ? [position] : [])),
+        demotedEntries: positionsOf(writes, ({ isDemoted }) => isDemoted === true),
         // Send the oldest `repairedAt` at which a write was queued, so that the peer can refuse a
         // write that has waited so long that its key may have been deleted and purged.
         repairedAt: Math.min(...writes.map(({ repairedAt }) => repairedAt)),
-      });
+      };
+      response = await this.call("Replicate", request, lane);
       if (response.status === undefined) {
         throw new Error(
           `${displayName(this.#link.peer)} did not acknowledge ${entries.length} writes`,
@@ -273,32 +292,33 @@ export class RemoteReplica {
     }
 
     this.backgroundShare = response.backgroundShare;
-    const inSync = inSyncPartitionsOf(response);
-    const draining = new Set(response.drainingPartitions);
-    const refused = new Set(response.refusedEntries);
-    const unreadable = new Set(response.unreadableEntries);
+    const { status, drainingPartitions, lateEntries, refusedEntries, unreadableEntries } = response;
     const pending = intentsByKey(response);
 
     return entries.map(({ key }, position) => {
       const partition = partitionOf(key);
-      if (draining.has(partition)) {
+      if (drainingPartitions.includes(partition)) {
         return drainingError(partition);
       }
-      if (response.lateEntries.includes(position)) {
+      if (lateEntries.includes(position)) {
         this.#node.hints.add(this.#link.peer.id, key);
         writes[position]?.deadline?.extend(response.timeMs ?? 0);
         return new DndError("overloaded", "the write has arrived after its deadline");
       }
-      if (refused.has(position)) {
+      if (refusedEntries.includes(position)) {
         this.#node.hints.add(this.#link.peer.id, key);
-        return unreadable.has(position) ? unreadableError() : diskFullError();
+        return unreadableEntries.includes(position) ? unreadableError() : diskFullError();
       }
-      return { isInSync: inSync.has(partition), pending: pending?.get(key) };
+      const isInSync = hasPartition(status.inSyncPartitions, partition);
+      return { isInSync, pending: pending?.get(key) };
     });
   }
 
-  async #sendPaxos(messages: PaxosMessage[]): Promise<ItemResult<VoteResponse>[]> {
-    const response = await this.call("Paxos", { messages });
+  async #sendVotes(
+    messages: PaxosMessage[],
+    lane: LaneOptions,
+  ): Promise<ItemResult<VoteResponse>[]> {
+    const response = await this.call("Paxos", { messages }, lane);
     const { votes } = response;
     if (votes.length !== messages.length || votes.every(({ isDeferred }) => isDeferred)) {
       throw new Error(
@@ -306,16 +326,17 @@ export class RemoteReplica {
       );
     }
 
-    const inSync = inSyncPartitionsOf(response);
+    const covered = response.status?.inSyncPartitions;
     return messages.map(({ key }, position) => {
       const vote = votes[position] as Vote;
-      return vote.isDeferred ? DEFERRED : { vote, isInSync: inSync.has(partitionOf(key)) };
+      const isInSync = hasPartition(covered, partitionOf(key));
+      return vote.isDeferred ? DEFERRED : { vote, isInSync };
     });
   }
 }
 
 function paxosBytes({ key, proposal }: PaxosMessage): number {
-  const { entry = { key, version: "" }, attempts = [], decision } = proposal ?? {};
-  const decisionBytes = decision?.length ?? 0;
-  return key.length + entryBytes(entry) + attempts.length * ENTRY_OVERHEAD_BYTES + decisionBytes;
+  const { entry, attempts, decision } = proposal ?? {};
+  const valueBytes = (entry?.value?.length ?? 0) + (decision?.length ?? 0);
+  return 2 * key.length + valueBytes + (1 + (attempts?.length ?? 0)) * ENTRY_OVERHEAD_BYTES;
 }

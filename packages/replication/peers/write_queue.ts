@@ -5,10 +5,19 @@
 // therefore overtake each other, except for those of one key: a replica ignores a version that
 // arrives after a later one, and its watchers would never see it. A small write follows an earlier
 // one of its key into the bulk lane. A large write stays out of the small lane, and waits instead.
-import { batched, type BatchQueue, InFlightMap, performance, type Priority } from "@dnd/async";
+import {
+  ask,
+  batched,
+  type BatchQueue,
+  InFlightMap,
+  performance,
+  type Priority,
+  type Recipient,
+} from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import type { ReplicaResponse, WriteTerms } from "../replica/replica.ts";
 import { SMALL_VALUE_BYTES } from "../rpc/size_classes.ts";
+import type { LaneOptions, Outbox } from "./outbox.ts";
 
 /** The approximate memory use of an entry, apart from its key and value. */
 export const ENTRY_OVERHEAD_BYTES = 200;
@@ -22,8 +31,15 @@ export interface Write extends WriteTerms {
   repairedAt: number;
 }
 
-type SendWrites = (writes: Write[]) => Promise<(ReplicaResponse | Error)[]>;
-type Lane = BatchQueue<QueuedWrite, ReplicaResponse>;
+type SendWrites = (writes: Write[], lane: LaneOptions) => Promise<(ReplicaResponse | Error)[]>;
+
+interface Lane {
+  readonly queue: BatchQueue<QueuedWrite, ReplicaResponse>;
+  /** When its newest write was queued. */
+  lastQueuedAt: number;
+  /** The oldest write of each batch in flight. */
+  readonly inFlight: QueuedWrite[];
+}
 
 /** The writes that were queued between two calls of {@linkcode WriteQueue.settled}. */
 interface Generation {
@@ -31,14 +47,13 @@ interface Generation {
   onSettled?: () => void;
 }
 
-interface QueuedWrite extends Write {
-  queuedAt: number;
-  lane: Lane;
+interface QueuedWrite extends Recipient<ReplicaResponse> {
+  readonly write: Write;
+  readonly queuedAt: number;
+  readonly lane: Lane;
   /** An earlier write of the key in the other lane, which has to end before this one is sent. */
-  predecessor: Promise<unknown> | undefined;
-  generation: Generation;
-  /** Set as soon as the write is queued. */
-  response: Promise<ReplicaResponse> | undefined;
+  readonly predecessor: Promise<unknown> | undefined;
+  readonly recipients: Recipient<ReplicaResponse>[];
 }
 
 export class WriteQueue {
@@ -46,33 +61,12 @@ export class WriteQueue {
   readonly #bulkLane: Lane;
   /** The latest unacknowledged write of each key. */
   readonly #latest = new InFlightMap<string, QueuedWrite>();
-  readonly #batchesInFlight = new Set<QueuedWrite[]>();
-  readonly #lastQueuedAt = new Map<Lane, number>();
   #generation: Generation = { pendingCount: 0 };
   #earlierGenerations = Promise.resolve();
 
-  /** @param transitMs returns the round trip to a distant peer; see {@linkcode batched} */
-  constructor(send: SendWrites, transitMs: () => number | undefined) {
-    const sendBatch = async (writes: QueuedWrite[]) => {
-      this.#batchesInFlight.add(writes);
-      try {
-        if (writes.some(({ predecessor }) => predecessor !== undefined)) {
-          await Promise.allSettled(writes.flatMap(({ predecessor }) => predecessor ?? []));
-        }
-        return await send(writes);
-      } finally {
-        this.#forget(writes);
-      }
-    };
-    const createLane = (): Lane =>
-      batched(sendBatch, {
-        sizeOf: ({ entry }) => entryBytes(entry),
-        keyOf: ({ entry }) => entry.key,
-        transitMs,
-        lingers: true,
-      });
-    this.#smallLane = createLane();
-    this.#bulkLane = createLane();
+  constructor(send: SendWrites, outbox: Outbox) {
+    this.#smallLane = createLane(send, outbox.small);
+    this.#bulkLane = createLane(send, outbox.large);
   }
 
   /**
@@ -80,52 +74,43 @@ export class WriteQueue {
    * write. It grows while writes arrive faster than they leave, but not while a burst drains.
    */
   get delayMs(): number {
-    const delays = [...this.#batchesInFlight].map(([oldest]) =>
-      oldest === undefined ? 0 : (this.#lastQueuedAt.get(oldest.lane) ?? 0) - oldest.queuedAt,
-    );
-    return Math.max(0, ...delays);
+    return Math.max(delayOf(this.#smallLane), delayOf(this.#bulkLane));
   }
 
   /** Whether the write would be accepted now. The lanes share their limit in bytes. */
   hasRoomFor(entry: Entry): boolean {
     const bytes = entryBytes(entry);
-    return (
-      this.#smallLane.hasRoomFor(bytes + this.#bulkLane.queuedBytes()) &&
-      this.#bulkLane.hasRoomFor(bytes)
-    );
+    const bulk = this.#bulkLane.queue;
+    return this.#smallLane.queue.hasRoomFor(bytes + bulk.queuedBytes()) && bulk.hasRoomFor(bytes);
   }
 
-  /** Queues a write. The caller has checked {@linkcode hasRoomFor}. */
-  add(request: Write): Promise<ReplicaResponse> {
-    const { entry, priority, deadline, isDemoted, routingDigest, repairedAt } = request;
+  /** Queues a write, which is never dropped. The caller has checked {@linkcode hasRoomFor}. */
+  add(write: Write, to: Recipient<ReplicaResponse>): void {
+    const { entry, priority, isDemoted } = write;
     // If the same value is already queued or in flight, share its response. Otherwise every read of
     // the key would queue it again as a read repair until the first one arrives.
     const latest = this.#latest.get(entry.key);
-    if (latest?.response !== undefined && isSameValue(latest.entry, entry) && isDemoted !== true) {
-      return latest.response;
+    if (latest !== undefined && isSameValue(latest.write.entry, entry) && isDemoted !== true) {
+      latest.recipients.push(to);
+      return;
     }
 
     const isBulk = priority !== "client" || entryBytes(entry) > SMALL_VALUE_BYTES;
     const lane = isBulk ? this.#bulkLane : (latest?.lane ?? this.#smallLane);
-    const write: QueuedWrite = {
-      entry,
-      priority,
-      deadline,
-      isDemoted,
-      routingDigest,
-      repairedAt,
+    const generation = this.#generation;
+    const queued: QueuedWrite = {
+      write,
       queuedAt: performance.now(),
       lane,
-      predecessor: latest?.lane === lane ? undefined : latest?.response,
-      generation: this.#generation,
-      response: undefined,
+      predecessor: latest === undefined || latest.lane === lane ? undefined : endOf(latest),
+      recipients: [to],
+      receive: (outcome) => this.#end(queued, generation, outcome),
     };
 
-    write.response = lane(write);
-    write.generation.pendingCount++;
-    this.#latest.set(entry.key, write);
-    this.#lastQueuedAt.set(lane, write.queuedAt);
-    return write.response;
+    generation.pendingCount++;
+    this.#latest.set(entry.key, queued);
+    lane.lastQueuedAt = queued.queuedAt;
+    lane.queue.send(queued, queued);
   }
 
   /** Resolves once the writes queued so far have succeeded or failed. */
@@ -139,18 +124,51 @@ export class WriteQueue {
     await this.#earlierGenerations;
   }
 
-  #forget(writes: QueuedWrite[]): void {
-    this.#batchesInFlight.delete(writes);
-    for (const write of writes) {
-      const { entry, generation } = write;
-      if (this.#latest.get(entry.key) === write) {
-        this.#latest.delete(entry.key);
-      }
-      if (--generation.pendingCount === 0) {
-        generation.onSettled?.();
-      }
+  #end(queued: QueuedWrite, generation: Generation, outcome: ReplicaResponse | Error): void {
+    const { key } = queued.write.entry;
+    if (this.#latest.get(key) === queued) {
+      this.#latest.delete(key);
+    }
+    if (--generation.pendingCount === 0) {
+      generation.onSettled?.();
+    }
+    for (const to of queued.recipients) {
+      to.receive(outcome);
     }
   }
+}
+
+function createLane(send: SendWrites, options: LaneOptions): Lane {
+  const inFlight: QueuedWrite[] = [];
+  async function sendBatch(batch: QueuedWrite[]): Promise<(ReplicaResponse | Error)[]> {
+    const oldest = batch[0] as QueuedWrite;
+    inFlight.push(oldest);
+    try {
+      if (batch.some(({ predecessor }) => predecessor !== undefined)) {
+        await Promise.all(batch.flatMap(({ predecessor }) => predecessor ?? []));
+      }
+      const writes = batch.map(({ write }) => write);
+      return await send(writes, options);
+    } finally {
+      inFlight.splice(inFlight.indexOf(oldest), 1);
+    }
+  }
+
+  const queue = batched(sendBatch, {
+    ...options,
+    sizeOf: ({ write }) => entryBytes(write.entry),
+    keyOf: ({ write }) => write.entry.key,
+  });
+  return { queue, lastQueuedAt: 0, inFlight };
+}
+
+function delayOf({ inFlight, lastQueuedAt }: Lane): number {
+  return inFlight.reduce((most, { queuedAt }) => Math.max(most, lastQueuedAt - queuedAt), 0);
+}
+
+/** Resolves once a write has succeeded or failed. Its own recipients get the error. */
+function endOf({ recipients }: QueuedWrite): Promise<unknown> {
+  return Promise.allSettled([ask<ReplicaResponse>((to) => recipients.push(to))]);
 }
 
 function isSameValue(a: Entry, b: Entry): boolean {

@@ -2,6 +2,7 @@ import { setImmediate, setTimeout } from "node:timers/promises";
 import type { Priority } from "@dnd/async";
 import { expect } from "chai";
 import { until } from "../_test_utils.ts";
+import { createOutbox } from "./outbox.ts";
 import { WriteQueue } from "./write_queue.ts";
 
 const LARGE_BYTES = 500_000;
@@ -16,15 +17,13 @@ function createQueue(transitMs?: number) {
         const keys = writes.map(({ entry }) => entry.key).join("");
         batches.push({ keys, end: (error) => (error ? reject(error) : resolve(responses)) });
       }),
-    () => transitMs,
+    createOutbox(() => transitMs),
   );
 
   let version = 0;
   const add = (key: string, bytes = 1, priority: Priority = "client") => {
     const entry = { key, version: String(++version), value: new Uint8Array(bytes) };
-    void Promise.allSettled([
-      queue.add({ entry, priority, routingDigest: undefined, repairedAt: 0 }),
-    ]);
+    queue.add({ entry, priority, routingDigest: undefined, repairedAt: 0 }, { receive() {} });
   };
   const sent = async (count: number) => {
     await until(`${count} batches are sent`, () => batches.length >= count);

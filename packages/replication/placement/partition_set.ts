@@ -44,8 +44,7 @@ export class PartitionSet {
   }
 
   has(partition: number): boolean {
-    const byte = this.#bitmap[partition >>> 3] ?? 0;
-    return ((byte >>> (partition & 7)) & 1) === 1;
+    return hasPartition(this.#bitmap, partition);
   }
 
   intersection(other: PartitionSet): PartitionSet {
@@ -64,6 +63,12 @@ export class PartitionSet {
   toBytes(): Uint8Array {
     return this.#bitmap;
   }
+}
+
+/** Tests one bit of a bitmap from the wire, which is cheaper than decoding it. */
+export function hasPartition(bitmap: Uint8Array | undefined, partition: number): boolean {
+  const byte = bitmap?.[partition >>> 3] ?? 0;
+  return ((byte >>> (partition & 7)) & 1) === 1;
 }
 
 export const EVERY_PARTITION: PartitionSet = PartitionSet.of(ALL_PARTITIONS);

@@ -38,17 +38,18 @@ export async function voteOnAll(
   const { map, placement } = context;
   const { reader, clock } = map;
   const covered = trackCoverage(placement);
-  messages.forEach(({ key }) => context.voteTimes.record(key));
+  context.voteTimes.record(messages);
   const isDiskFull = (await map.disk.availableBytes({ allowsRecent: true })) === 0;
   const votes = new Map<PaxosMessage, Vote>();
 
   const admitted: PaxosMessage[] = [];
+  const arrivedAt = clock.earliest();
   for (const message of messages) {
     const { key, ballot } = message;
-    if (isTooOld(ballot, clock.earliest())) {
+    if (isTooOld(ballot, arrivedAt)) {
       // Do not even store it. Its register would outlive the sweep that has passed it, and if it is
       // a decision, the tombstone of the abort that has overruled it may have been purged.
-      votes.set(message, accept(ballot, undefined, clock.earliest()));
+      votes.set(message, accept(ballot, undefined, arrivedAt));
     } else if (isDiskFull && needsSpace(message)) {
       votes.set(message, { ...EMPTY_VOTE, isDiskFull });
     } else if (!isWritable(placement, key)) {
@@ -157,7 +158,7 @@ async function answerPrepares(
   // below can then skip the values that do not exist.
   const keys = prepares.map(({ key }) => key);
   const proposalKeys = keys.map(proposalKey);
-  const headers = await reader.readAll([...keys, ...proposalKeys], "header", onUnreadable);
+  const headers = await reader.readAll(keys.concat(proposalKeys), "header", onUnreadable);
 
   let count = 0;
   for (let bytes = 0; count < keys.length && bytes <= MAX_MESSAGE_BYTES; count++) {
@@ -176,12 +177,11 @@ async function answerPrepares(
     intentKeys.length === 0
       ? []
       : await reader.readAll(intentKeys.map(proposalKey), "header", onUnreadable);
-  const intentBallots = new Map(intentKeys.map((key, at) => [key, intents[at]?.version]));
 
   return proposals.map(unlessSuspect).map((accepted, position) => {
     const message = prepares[position] as PaxosMessage;
     const entry = unlessSuspect(entries[position]);
-    const intentBallot = intentBallots.get(message.key);
+    const intentBallot = intents[intentKeys.indexOf(message.key)]?.version;
     return promise(message, { accepted, entry, intentBallot, isDiskFull });
   });
 }

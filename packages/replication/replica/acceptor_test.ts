@@ -1,8 +1,10 @@
 import { mock } from "node:test";
+import { ask } from "@dnd/async";
 import { nextVersion } from "@dnd/store/replica";
 import { expect } from "chai";
 import { MemoryLevel } from "memory-level";
 import { fill, StaticCluster, type TestNode, WITHOUT_CACHE } from "../_test_utils.ts";
+import type { VoteResponse } from "./replica.ts";
 
 const KEY_COUNT = 20;
 
@@ -15,8 +17,8 @@ function watchTrips(): () => number[] {
 describe("The local acceptor", () => {
   afterEach(() => mock.reset());
 
-  const prepare = ({ localReplica }: TestNode, key: string) =>
-    localReplica.vote({ key, ballot: nextVersion(Date.now()) });
+  const prepare = ({ localReplica }: TestNode, key: string, time = Date.now()) =>
+    ask<VoteResponse>((to) => localReplica.vote({ key, ballot: nextVersion(time) }, to));
 
   it("handles concurrent Prepares with one write and shared reads", async () => {
     await using cluster = await StaticCluster.create(1, 3, WITHOUT_CACHE);
@@ -44,12 +46,9 @@ describe("The local acceptor", () => {
 
   it("leaves no register for a message that arrives after its ballot has expired", async () => {
     await using cluster = await StaticCluster.create(1);
-    const { localReplica, map } = cluster.node(0);
+    const { map } = cluster.node(0);
 
-    const { vote } = await localReplica.vote({
-      key: "a",
-      ballot: nextVersion(Date.now() - 3_600_000),
-    });
+    const { vote } = await prepare(cluster.node(0), "a", Date.now() - 3_600_000);
 
     expect(vote.abstention).to.be.a("string");
     expect(map.recordCount).to.equal(0);

@@ -41,9 +41,12 @@ export class VoteTimes {
     this.#clock = clock;
   }
 
-  /** Call it before the vote is queued. A write that is not refused then reaches the disk first. */
-  record(key: string): void {
-    this.#votedAt[partitionOf(key)] = performance.now();
+  /** Call it before the votes are queued. A write that is not refused then reaches the disk first. */
+  record(messages: readonly { key: string }[]): void {
+    const now = performance.now();
+    for (const { key } of messages) {
+      this.#votedAt[partitionOf(key)] = now;
+    }
   }
 
   hasVotedSince(key: string, deadline: number): boolean {

@@ -1,5 +1,5 @@
 // This node's replica, with the interface of a peer's, so that a coordinator treats both alike.
-import { batched } from "@dnd/async";
+import { deliver, type Recipient, toError } from "@dnd/async";
 import {
   type Entry,
   type EntryHeader,
@@ -9,6 +9,7 @@ import {
 } from "@dnd/protocol";
 import type { RecordForm, Records } from "@dnd/store/replica";
 import { checkMessage } from "../paxos/acceptor.ts";
+import { MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
 import { voteOnAll } from "./acceptor.ts";
 import {
   isWritable,
@@ -23,13 +24,15 @@ import {
 import { trackSuspects } from "./suspect_values.ts";
 import { drainingError, mergeReplicated } from "./write.ts";
 
+interface QueuedMessage {
+  message: PaxosMessage;
+  to: Recipient<VoteResponse>;
+}
+
 export class LocalReplica {
   readonly #context: ReplicaContext;
-  /**
-   * Collects the messages of one turn of the event loop. A batch does not wait for the votes of the
-   * previous one, or it would miss the store's next commit.
-   */
-  readonly #enqueuePaxos = batched(async (messages: PaxosMessage[]) => this.#voteOn(messages));
+  /** The messages that will be voted on together, with one write. */
+  readonly #messages: QueuedMessage[] = [];
 
   constructor(context: ReplicaContext) {
     this.#context = context;
@@ -48,8 +51,23 @@ export class LocalReplica {
     return !this.isResponsive;
   }
 
+  /** Answers a lookup from the cache. Returns undefined if it needs {@linkcode read}. */
+  peek(key: string, detail: ReadDetail): ReadResponse | undefined {
+    const { map, placement, intents } = this.#context;
+    const cached = intents.mayHave(key) ? undefined : map.reader.peek(key, formOf(detail));
+    if (cached === undefined) {
+      return undefined;
+    }
+    return {
+      record: trackSuspects(this.#context)(cached.record) ? undefined : cached.record,
+      isInSync: placement.states.isInSync(partitionOf(key)),
+      memberId: placement.self.id,
+      pending: undefined,
+    };
+  }
+
   read(key: string, detail: ReadDetail, options?: { signal?: AbortSignal }): Promise<ReadResponse> {
-    return this.#read(key, detail === "header" ? "header" : "entry", options?.signal);
+    return this.#read(key, formOf(detail), options?.signal);
   }
 
   async fetch({ key }: EntryHeader, options: { signal?: AbortSignal }): Promise<Entry | undefined> {
@@ -64,15 +82,18 @@ export class LocalReplica {
     const { map, placement, intents } = this.#context;
     const covered = trackCoverage(placement);
     const isSuspect = trackSuspects(this.#context);
-    const cached = map.reader.peek(key, form);
-    const record = cached === undefined ? await map.reader.read(key, form, signal) : cached.record;
+    const record = await map.reader.read(key, form, signal);
     const pending = intents.mayHave(key) ? (await intents.findPending([key]))[0]?.lock : undefined;
     return {
-      pending,
       record: isSuspect(record) ? undefined : record,
       isInSync: covered().has(partitionOf(key)),
       memberId: placement.self.id,
+      pending,
     };
+  }
+
+  store(entry: Entry, terms: WriteTerms, to: Recipient<ReplicaResponse>): void {
+    deliver(this.replicate(entry, terms), to);
   }
 
   async replicate(entry: Entry, { isDemoted }: WriteTerms = {}): Promise<ReplicaResponse> {
@@ -87,20 +108,44 @@ export class LocalReplica {
     return { isInSync: placement.states.isInSync(partition), pending };
   }
 
-  async vote(message: PaxosMessage): Promise<VoteResponse> {
-    checkMessage(message);
-    return await this.#enqueuePaxos(message);
+  vote(message: PaxosMessage, to: Recipient<VoteResponse>): void {
+    try {
+      checkMessage(message);
+    } catch (error) {
+      to.receive(toError(error));
+      return;
+    }
+    if (this.#messages.push({ message, to }) === 1) {
+      void this.#voteOnQueued();
+    }
   }
 
-  #voteOn(messages: PaxosMessage[]): Promise<VoteResponse>[] {
-    const batch = voteOnAll(this.#context, messages);
+  /** Waits neither for earlier votes nor for the end of the turn, or it could miss a commit. */
+  async #voteOnQueued(): Promise<void> {
+    // Let the other rounds that the same response has resumed add their messages.
+    await Promise.resolve();
+    const queued = this.#messages.splice(0, MAX_MESSAGE_ENTRIES);
+    if (this.#messages.length > 0) {
+      void this.#voteOnQueued();
+    }
 
-    return messages.map((message, position) =>
-      batch.then(({ votes, covered }) => {
+    try {
+      const messages = queued.map(({ message }) => message);
+      const { votes, covered } = await voteOnAll(this.#context, messages);
+      queued.forEach(({ message, to }, position) => {
         const vote = votes[position] as Vote;
-        const isInSync = covered.has(partitionOf(message.key));
-        return vote.isDeferred ? this.vote(message) : { vote, isInSync };
-      }),
-    );
+        if (vote.isDeferred) {
+          this.vote(message, to);
+        } else {
+          to.receive({ vote, isInSync: covered.has(partitionOf(message.key)) });
+        }
+      });
+    } catch (error) {
+      queued.forEach(({ to }) => to.receive(toError(error)));
+    }
   }
+}
+
+function formOf(detail: ReadDetail): RecordForm {
+  return detail === "header" ? "header" : "entry";
 }

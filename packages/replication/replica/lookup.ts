@@ -1,4 +1,4 @@
-// A replica's side of a lookup, the first step of a client's read (coordinator/policy/key_read.ts).
+// A replica's side of a lookup, the first step of a client's read (coordinator/key_read.ts).
 // A coordinator batches the lookups of many reads into one RPC, so the response must stay small. It
 // has the smallest of the wanted values, and only the headers of the others.
 import { contentTypeOf } from "@dnd/api";

@@ -194,21 +194,37 @@ export class Quarantine {
     read: () => Promise<T>,
     { isReadOnly = false }: { isReadOnly?: boolean } = {},
   ): Promise<T> {
-    if (this.isOutdated) {
-      throw new DndError("not-ready", OUTDATED_MESSAGE);
-    }
-
-    this.#readersInFlight++;
+    this.beginWork();
     try {
       const result = await read();
-      // Check again after a read. A read at `r=one` may have learned a newer horizon from a peer,
-      // and then fallen back to this store, whose value may have been deleted.
-      if (isReadOnly && this.isOutdated) {
-        throw new DndError("not-ready", OUTDATED_MESSAGE);
+      if (isReadOnly) {
+        this.checkCurrent();
       }
       return result;
     } finally {
-      this.#readersInFlight--;
+      this.endWork();
+    }
+  }
+
+  /** The first half of {@linkcode guard}. Unless it throws, the caller must call `endWork`. */
+  beginWork(): void {
+    this.checkCurrent();
+    this.#readersInFlight++;
+  }
+
+  endWork(): void {
+    this.#readersInFlight--;
+  }
+
+  /**
+   * Call it again after a read. One at `r=one` may have learned a newer horizon from a peer, and
+   * then fallen back to this store, whose value may have been deleted.
+   *
+   * @throws {DndError} `not-ready` if the store is outdated
+   */
+  checkCurrent(): void {
+    if (this.isOutdated) {
+      throw new DndError("not-ready", OUTDATED_MESSAGE);
     }
   }
 

@@ -17,6 +17,7 @@ import { PartitionSet } from "../placement/partition_set.ts";
 import { MAX_MESSAGE_BYTES, MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
 import { lookUp, typedHeaderOf } from "./lookup.ts";
 import {
+  type KeyRecord,
   omitsValue,
   purgeHorizonOf,
   type ReplicaContext,
@@ -135,12 +136,18 @@ export async function handleRead(
       : undefined;
 
   // Read all requested headers without a size limit. They are small enough to always fit.
-  const [found, lookedUp] = await Promise.all([
-    map.reader.readAll(headerKeys, "header", onUnreadable),
-    lookups.length === 0 ? [] : lookUp(map.reader, lookups, onUnreadable),
-    keys.length === 0 ? undefined : addWholeEntries(context, request, response),
-  ]);
-  for (const record of [...found, ...lookedUp]) {
+  const reads: Promise<(KeyRecord | undefined)[]>[] = [];
+  if (headerKeys.length > 0) {
+    reads.push(map.reader.readAll(headerKeys, "header", onUnreadable));
+  }
+  if (lookups.length > 0) {
+    reads.push(lookUp(map.reader, lookups, onUnreadable));
+  }
+  if (keys.length > 0) {
+    reads.push(addWholeEntries(context, request, response).then(() => []));
+  }
+  const [found = [], ...more] = await Promise.all(reads);
+  for (const record of found.concat(...more)) {
     if (record === undefined || isSuspect(record)) {
       continue;
     }
@@ -154,7 +161,7 @@ export async function handleRead(
   }
 
   const { intents } = context;
-  const records = [...response.entries, ...response.headers];
+  const records = (response.entries as KeyRecord[]).concat(response.headers);
   const mayHaveIntents = records.filter(({ key }) => intents.mayHave(key)).map(({ key }) => key);
   if (mayHaveIntents.length > 0) {
     response.pending = await intents.findPending(mayHaveIntents, onUnreadable);
@@ -190,12 +197,14 @@ export function unansweredKeys(
   { keys = [], headerKeys = [], lookups = [] }: RpcRequest<"Read">,
   { entries, headers, remainingKeys, unreadableKeys, absentKeys }: RpcResponse<"Read">,
 ): string[] {
-  const answered = new Set([...remainingKeys, ...unreadableKeys, ...absentKeys]);
-  entries.forEach(({ key }) => answered.add(key));
-  headers.forEach(({ key }) => answered.add(key));
+  const unanswered = new Set(headerKeys);
+  keys.forEach((key) => unanswered.add(key));
+  lookups.forEach(({ key = "" }) => unanswered.add(key));
 
-  const requested = [...keys, ...headerKeys, ...lookups.map(({ key = "" }) => key)];
-  return requested.filter((key) => !answered.has(key));
+  entries.forEach(({ key }) => unanswered.delete(key));
+  headers.forEach(({ key }) => unanswered.delete(key));
+  remainingKeys.concat(unreadableKeys, absentKeys).forEach((key) => unanswered.delete(key));
+  return unanswered.size === 0 ? [] : [...unanswered];
 }
 
 /** The error for a key that a replica cannot read. It may reach peers, so it names no key. */

@@ -111,9 +111,9 @@ export async function handleReplicate(
 ): Promise<RpcResponse<"Replicate">> {
   const { placement } = context;
   const entries = update?.entries ?? [];
-  const lateEntries = entries.flatMap(({ key }, position) => {
+  const lateEntries = positionsOf(entries, ({ key }, position) => {
     const deadline = deadlines[position] ?? 0;
-    return deadline > 0 && context.voteTimes.hasVotedSince(key, deadline) ? [position] : [];
+    return deadline > 0 && context.voteTimes.hasVotedSince(key, deadline);
   });
   const timely = entries.filter((_, position) => !lateEntries.includes(position));
   const isDemoted = (entry: Entry) => demotedEntries.some((at) => entries[at] === entry);
@@ -138,23 +138,20 @@ export async function handleReplicate(
 
   const { intents } = context;
   const mayHaveIntents = entries.filter(({ key }) => intents.mayHave(key)).map(({ key }) => key);
-  const unreadableIntents = new Set<string>();
-  const refuse = (key: string) => void unreadableIntents.add(key);
+  const unreadableIntents: string[] = [];
+  const refuse = (key: string) => void unreadableIntents.push(key);
   const pending =
     mayHaveIntents.length === 0 ? [] : await intents.findPending(mayHaveIntents, refuse);
 
   // List the partitions whose entries were dropped, even if they have stopped draining by now, or
   // the coordinator would count an acknowledgement.
   const draining = entries.filter(({ key }) => !isWritable(placement, key));
-  const unacknowledged = [...dropped, ...draining].map(({ key }) => partitionOf(key));
+  const unacknowledged = dropped.concat(draining).map(({ key }) => partitionOf(key));
   const drainingPartitions = [...new Set(unacknowledged)];
-  const positionsOf = (failed: ReadonlySet<Entry>) =>
-    entries.flatMap((entry, position) =>
-      failed.has(entry) || unreadableIntents.has(entry.key) ? [position] : [],
-    );
-  const hasFailures = refused.length > 0 || unreadableIntents.size > 0;
-  const refusedEntries = hasFailures ? positionsOf(new Set(refused)) : [];
-  const unreadableEntries = hasFailures ? positionsOf(new Set(unreadable)) : [];
+  const positionsIn = (failed: readonly Entry[]) =>
+    positionsOf(entries, (each) => failed.includes(each) || unreadableIntents.includes(each.key));
+  const refusedEntries = positionsIn(refused);
+  const unreadableEntries = positionsIn(unreadable);
   const backgroundShare = context.pacer.share;
   return {
     drainingPartitions,
@@ -166,6 +163,20 @@ export async function handleReplicate(
     pending,
     status: replicaStatus(placement),
   };
+}
+
+/** Returns the positions of the items that match, by which messages refer to entries. */
+export function positionsOf<T>(
+  items: readonly T[],
+  matches: (item: T, position: number) => boolean,
+): number[] {
+  const positions: number[] = [];
+  items.forEach((item, position) => {
+    if (matches(item, position)) {
+      positions.push(position);
+    }
+  });
+  return positions;
 }
 
 /** The error for a write that a replica refuses because it is handing the partition off. */

@@ -10,6 +10,7 @@ import {
   type Messages,
   PARTITION_COUNT,
   POSITIONS_PER_BUCKET,
+  RPC_NAMES,
   type RpcName,
 } from "@dnd/protocol";
 import {
@@ -88,7 +89,7 @@ export const RPCS: { readonly [Name in RpcName]: RpcPolicy<Name> } = {
       bytes: 2 * MIB,
       shape: { 11: {} },
       check({ keys, headerKeys, lookups, salvagedPartitions }) {
-        checkCount([...keys, ...headerKeys, ...lookups], "keys");
+        checkCount({ length: keys.length + headerKeys.length + lookups.length }, "keys");
         checkCount(salvagedPartitions, "partitions", PARTITION_COUNT);
       },
     },
@@ -215,6 +216,11 @@ export const RPCS: { readonly [Name in RpcName]: RpcPolicy<Name> } = {
   },
 };
 
+/** The names of each RPC's messages, which would otherwise be built and hashed for every call. */
+export const MESSAGES = Object.fromEntries(
+  RPC_NAMES.map((name) => [name, { request: `${name}Request`, response: `${name}Response` }]),
+) as { readonly [Name in RpcName]: { request: `${Name}Request`; response: `${Name}Response` } };
+
 export function isRpcName(name: string): name is RpcName {
   return Object.hasOwn(RPCS, name);
 }
@@ -242,7 +248,7 @@ export function decodeRequest(name: RpcName, body: Uint8Array): unknown {
     if (countFields(body, { shape: limits.shape, upTo: MAX_FIELDS + 1 }) > MAX_FIELDS) {
       throw new DndError("invalid-request", `The request has more than ${MAX_FIELDS} fields`);
     }
-    const request = decode(`${name}Request`, body);
+    const request = decode(MESSAGES[name].request, body);
     limits.check?.(request);
     return request;
   } catch (cause) {
@@ -258,7 +264,7 @@ function checkBuckets({ buckets }: { buckets: number[] }): void {
   checkRange(buckets, BUCKET_COUNT);
 }
 
-function checkCount(items: readonly unknown[], noun: string, limit = MAX_MESSAGE_ENTRIES): void {
+function checkCount(items: { length: number }, noun: string, limit = MAX_MESSAGE_ENTRIES): void {
   if (items.length > limit) {
     const message = `The request has ${items.length} ${noun}, but the limit is ${limit}`;
     throw new DndError("invalid-request", message);

@@ -37,9 +37,6 @@ export const DEFAULT_LIMITS: ConnectionLimits = {
   maxBytes: 128 * 1024 * 1024,
 };
 
-/** More exchanges count as pipelining. A second can begin before Node.js reports a reply sent. */
-const MAX_EXCHANGES_PER_CONNECTION = 2;
-
 /** Charged for each request, so that the budget also bounds the number of small ones. */
 const EXCHANGE_OVERHEAD_BYTES = 16 * 1024;
 
@@ -50,6 +47,8 @@ interface Connection {
   readonly id: string;
   readonly socket: Socket;
   exchanges: Exchange[];
+  /** How many calls may be in progress. More than one only on a stream. */
+  maxCalls: number;
   /** When the connection times out, by the monotonic clock. */
   expiresAt: number;
   /** The socket's `bytesRead` at the last progress. */
@@ -94,6 +93,7 @@ export class ConnectionTable {
       id: idOf(socket),
       socket,
       exchanges: [],
+      maxCalls: 1,
       expiresAt: performance.now() + this.#limits.probationMs,
       countedBytes: 0,
       notifiedAt: 0,
@@ -113,10 +113,11 @@ export class ConnectionTable {
   }
 
   /** Records that a connection is now a WebSocket, on which `notify` sends progress notices. */
-  upgrade(socket: Socket, notify: (notice: Notice) => void): void {
+  upgrade(socket: Socket, notify: (notice: Notice) => void, maxCalls: number = 1): void {
     const connection = this.#connectionOf(socket);
     if (connection !== undefined) {
       connection.notify = notify;
+      connection.maxCalls = maxCalls;
       connection.countedBytes = connection.socket.bytesRead;
     }
   }
@@ -141,7 +142,8 @@ export class ConnectionTable {
       socket.destroy();
       return undefined;
     }
-    if (connection.exchanges.length >= MAX_EXCHANGES_PER_CONNECTION) {
+    // Allow one more, which can begin before Node.js reports a reply as sent.
+    if (connection.exchanges.length > connection.maxCalls) {
       this.#close(connection, "pipelining");
       return undefined;
     }
@@ -162,20 +164,7 @@ export class ConnectionTable {
    * @returns false if the exchange has ended, or running handlers hold the budget
    */
   charge(exchange: Exchange, bytes: number): boolean {
-    const fits = () => this.#bytes + bytes <= this.#limits.maxBytes;
-    if (!this.#exchanges.has(exchange)) {
-      return false;
-    }
-
-    for (const [other, connection] of this.#exchanges) {
-      if (fits()) {
-        break;
-      }
-      if (!other.isExecuting && other.bytes > 0 && connection !== exchange.connection) {
-        this.#close(connection, "byte-budget");
-      }
-    }
-    if (!fits()) {
+    if (!this.#exchanges.has(exchange) || !(this.#fits(bytes) || this.#makeRoom(exchange, bytes))) {
       return false;
     }
 
@@ -246,6 +235,22 @@ export class ConnectionTable {
     }
   }
 
+  #fits(bytes: number): boolean {
+    return this.#bytes + bytes <= this.#limits.maxBytes;
+  }
+
+  #makeRoom(exchange: Exchange, bytes: number): boolean {
+    for (const [other, connection] of this.#exchanges) {
+      if (!other.isExecuting && other.bytes > 0 && connection !== exchange.connection) {
+        this.#close(connection, "byte-budget");
+      }
+      if (this.#fits(bytes)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   #connectionOf(socket: Socket): Connection | undefined {
     return this.#find(this.#ids.getOrInsertComputed(socket, idOf));
   }
@@ -269,7 +274,8 @@ export class ConnectionTable {
       const isExecuting = exchanges.some((exchange) => exchange.isExecuting);
       // Extend the timeout only while a body is arriving. Headers and handshakes are small, so a
       // caller that sends them slowly is only occupying a connection.
-      const awaitsBody = !isExecuting && (notify !== undefined || exchanges.length > 0);
+      const mayReceive = !isExecuting || connection.maxCalls > 1;
+      const awaitsBody = mayReceive && (notify !== undefined || exchanges.length > 0);
 
       if (awaitsBody && socket.bytesRead - connection.countedBytes >= PROGRESS_BYTES) {
         this.recordProgress(connection);

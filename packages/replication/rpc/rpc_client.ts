@@ -20,13 +20,18 @@ import { WebSocketPool } from "./websocket_pool.ts";
  */
 const MAX_CONCURRENT_CHECKS = 4;
 
+interface PoolEntry {
+  pool: WebSocketPool;
+  peerId: string;
+  address: string;
+  clusterId: string | undefined;
+  keyId: string | undefined;
+}
+
 /** Sends peer RPCs over WebSockets. */
 export class RpcClient {
   readonly #identity: PeerIdentity;
-  readonly #pools = new Map<
-    string,
-    { pool: WebSocketPool; peerId: string; keyId: string | undefined }
-  >();
+  #pools: PoolEntry[] = [];
   readonly #checks = new Semaphore(MAX_CONCURRENT_CHECKS);
   #activeKey: Psk | undefined;
   #isClosed = false;
@@ -75,18 +80,15 @@ export class RpcClient {
 
   /** Whether any connection to a member is open or opening. All close if its process crashes. */
   isConnectedTo(id: string): boolean {
-    return this.#pools.values().some(({ pool, peerId }) => peerId === id && !pool.isUnused);
+    return this.#pools.some(({ pool, peerId }) => peerId === id && !pool.isUnused);
   }
 
   /** Switches to new pre-shared keys. Requests in flight fail only if their key was removed. */
   setKeys(psks: readonly Psk[]): void {
     this.#activeKey = psks[0];
-    for (const [poolId, { pool, keyId }] of this.#pools) {
-      if (!psks.some(({ identity }) => identity === keyId)) {
-        pool.close();
-        this.#pools.delete(poolId);
-      }
-    }
+    const isValid = ({ keyId }: PoolEntry) => psks.some(({ identity }) => identity === keyId);
+    this.#pools.filter((each) => !isValid(each)).forEach(({ pool }) => pool.close());
+    this.#pools = this.#pools.filter(isValid);
   }
 
   /** Closes all connections. Requests in flight and later requests fail. */
@@ -105,21 +107,23 @@ export class RpcClient {
 
     const key = this.#activeKey;
     const { address, id } = peer;
-    // Key the pool by everything in the handshake that can change. An open connection would keep
+    const clusterId = this.#identity.clusterId?.();
+    // A pool must match everything in the handshake that can change. An open connection would keep
     // using the old node id, cluster id or pre-shared key.
-    const poolId = `${address} ${id} ${this.#identity.clusterId?.()} ${key?.identity}`;
-    const existing = this.#pools.get(poolId)?.pool;
+    const existing = this.#pools.find(
+      (each) =>
+        each.peerId === id &&
+        each.address === address &&
+        each.clusterId === clusterId &&
+        each.keyId === key?.identity,
+    );
     if (existing !== undefined) {
-      return existing;
+      return existing.pool;
     }
 
-    for (const [otherId, other] of this.#pools) {
-      if (other.pool.isUnused) {
-        this.#pools.delete(otherId);
-      }
-    }
+    this.#pools = this.#pools.filter(({ pool }) => !pool.isUnused);
     const pool = new WebSocketPool({ address, headers: this.#headersFor(peer), key }, this.#checks);
-    this.#pools.set(poolId, { pool, peerId: id, keyId: key?.identity });
+    this.#pools.push({ pool, peerId: id, address, clusterId, keyId: key?.identity });
     return pool;
   }
 

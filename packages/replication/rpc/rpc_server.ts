@@ -14,6 +14,7 @@ import {
   RPC_ERROR_STATUS,
   RPC_HEADERS,
   RPC_NAMES,
+  RPC_STREAM_PATH,
   RPC_WEBSOCKET_PATH,
   type RpcErrorCode,
   type RpcName,
@@ -28,6 +29,7 @@ import {
   type Exchange,
   overloadedError,
 } from "./connection_table.ts";
+import { MAX_FRAME_BYTES } from "./frames.ts";
 import {
   findRevisionMismatch,
   type PeerIdentity,
@@ -35,14 +37,24 @@ import {
   REVISION_HEADER,
   TLS_OPTIONS,
 } from "./http.ts";
+import { serveStream } from "./stream_server.ts";
 import { type Admit, isRpcError, publicReason, type RpcHandler } from "./transport.ts";
-import { type Call, supportsWebSockets, unsupportedRuntimeError } from "./websocket.ts";
-import { acceptWebSocket, isHandshake } from "./websocket_server.ts";
+import {
+  type Call,
+  MAX_BODY_BYTES,
+  MAX_PREFIX_BYTES,
+  supportsWebSockets,
+  unsupportedRuntimeError,
+} from "./websocket.ts";
+import { acceptWebSocket, isHandshake, serveCalls, type Service } from "./websocket_server.ts";
 
 /** Concurrency limits for the RPCs marked `isExpensive`. All paced requests share the second. */
 const MAX_CONCURRENT_PER_RPC = 8;
 const MAX_CONCURRENT_PACED = 16;
 
+const LOWER_CASE_HEADERS = new Map<string, string>(
+  Object.values(RPC_HEADERS).map((name) => [name, name.toLowerCase()]),
+);
 const RPC_BY_PATH = new Map(RPC_NAMES.map((name) => [rpcPath(name), name]));
 
 export interface RpcServerOptions {
@@ -178,8 +190,9 @@ export class RpcServer {
     // Ignore socket errors, which close the socket anyway. Node.js removes its own listener on an
     // upgrade, so a connection reset would otherwise be an uncaught exception.
     request.socket.on("error", () => {});
+    const isStream = request.url === RPC_STREAM_PATH;
     try {
-      if (request.url !== RPC_WEBSOCKET_PATH) {
+      if (request.url !== RPC_WEBSOCKET_PATH && !isStream) {
         throw unknownPathError(request.url ?? "");
       }
       this.#checkHeaders(request);
@@ -189,11 +202,15 @@ export class RpcServer {
       return;
     }
 
-    acceptWebSocket(request, head, {
+    const service: Service = {
       connections: this.#connections,
       refuse: (error) => this.#refuse(request, error).body,
       execute: (call, exchange) => this.#execute(request, call, exchange),
-    });
+    };
+    const maxPayload = isStream ? MAX_FRAME_BYTES : MAX_PREFIX_BYTES + MAX_BODY_BYTES;
+    acceptWebSocket(request, head, maxPayload, (webSocket) =>
+      (isStream ? serveStream : serveCalls)(webSocket, request.socket, service),
+    );
   }
 
   /** Runs a complete request, and counts its response against the byte budget. */
@@ -356,7 +373,7 @@ function unknownPathError(url: string): DndError {
 }
 
 function headerOf({ headers }: IncomingMessage, name: string): string | undefined {
-  return headers[name.toLowerCase()]?.toString();
+  return headers[LOWER_CASE_HEADERS.get(name) ?? name]?.toString();
 }
 
 function respond(response: ServerResponse, status: number, body: Uint8Array): void {

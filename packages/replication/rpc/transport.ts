@@ -41,6 +41,8 @@ export interface TransportRequest {
    * requests do not wait behind it.
    */
   isPaced?: boolean;
+  /** Marks a batch of small messages, which may share a connection with others of its kind. */
+  isSmall?: boolean;
 }
 
 /**

@@ -1,8 +1,8 @@
 // The messages that carry RPCs over a WebSocket, as the protocol's SPEC.md defines them.
 //
 // An HTTP request costs more CPU than the small RPC inside it. A WebSocket pays for the headers
-// once. It carries one call at a time, so there are no request ids, a large page delays no vote,
-// and a caller cancels by closing the connection.
+// once. Apart from the stream of small RPCs (frames.ts), it carries one call at a time. A large
+// page therefore delays no vote, and a caller cancels by closing the connection.
 //
 // A sender cannot see its message move, because the kernel or a proxy takes megabytes at once. So
 // the receiver of a slow message reports its progress, in unsolicited pongs (RFC 6455, section

@@ -23,7 +23,7 @@ const MAX_REFUSAL_BYTES = 64 * 1024;
 /** The idle time before TCP probes for a vanished host. A shorter one would load slow links. */
 const TCP_KEEP_ALIVE_MS = 10_000;
 /** A handshake slower than this restarts the RPC's timeout, which it could otherwise use up. */
-const SLOW_HANDSHAKE_MS = 1_000;
+export const SLOW_HANDSHAKE_MS = 1_000;
 
 export interface Destination {
   address: string;
@@ -35,20 +35,102 @@ export interface Destination {
 /** A reused connection gave no response: the peer closed it as idle, or the network dropped it. */
 export class ReusedConnectionError extends Error {}
 
-interface PendingCall {
-  resolve(reply: Reply): void;
-  reject(error: Error): void;
+export interface PendingCall {
+  resolve: (reply: Reply) => void;
+  reject: (error: Error) => void;
   request: TransportRequest;
 }
 
-/** A WebSocket with at most one call in flight. It keeps the process alive only during a call. */
-export class Connection {
+/** What the pool needs of a connection. */
+export interface PooledConnection {
   /** When the peer was last heard on this connection, by the monotonic clock. */
-  heardAt: number = performance.now();
+  readonly heardAt: number;
   /**
    * The number of polls of a call since the peer was last heard. Counting polls instead of time
    * keeps a stall of this node's event loop from looking like a silent peer.
    */
+  readonly silentPolls: number;
+  /** Whether it takes another call. */
+  readonly hasRoom: boolean;
+  readonly isIdle: boolean;
+  readonly isClosed: boolean;
+  /** Whether it has a call that may be retried on a new connection. */
+  readonly hasRetryableCall: boolean;
+  call(request: TransportRequest): Promise<Reply>;
+  /** Reports progress if more of a response has arrived. */
+  poll(): void;
+  /** Fails the calls in flight. */
+  close(error: Error): void;
+}
+
+interface Listeners {
+  onMessage(message: Buffer): void;
+  /**
+   * Only a `receiving` notice may restart the timeout of an RPC. If `executing` did so too, the
+   * caller would keep waiting for a handler that is stuck on its disk.
+   */
+  onNotice(isReceiving: boolean): void;
+  /** Receives the encoded `RpcError` with which the peer has refused the handshake. */
+  onRefusal(body: Uint8Array): void;
+  onError(error: Error): void;
+  onClose(error: Error): void;
+}
+
+/** Starts to connect. The returned socket is that of TCP, even if the connection uses TLS. */
+export function openWebSocket(
+  { address, headers, key }: Destination,
+  path: string,
+  maxPayload: number,
+  listeners: Listeners,
+): { webSocket: WebSocket; socket: Socket } {
+  const endpoint = splitAddress(address);
+  const socket = net.connect({ ...endpoint, ...connectOptions() });
+  socket.setNoDelay().setKeepAlive(true, TCP_KEEP_ALIVE_MS);
+  const createConnection = () =>
+    key === undefined ? socket : tls.connect({ ...endpoint, socket, ...clientTlsOptions(key) });
+
+  // Use a placeholder host, because a URL cannot hold an IPv6 address with a zone.
+  // `createConnection` supplies the real socket.
+  const webSocket = new WebSocket(`ws://peer${path}`, {
+    ...WEBSOCKET_OPTIONS,
+    createConnection,
+    headers: { ...headers, Host: address },
+    maxPayload,
+    // Use a zero mask, which saves each end a pass over the body. Masking only protects caching
+    // proxies from malicious web pages.
+    generateMask: (mask) => void mask.fill(0),
+  });
+
+  // Check the protocol revision on this side too, in case the peer's build does not. Nodes with
+  // different revisions may disagree about where keys belong.
+  webSocket.on("upgrade", (response) => {
+    const mismatch = findRevisionMismatch(response);
+    if (mismatch !== undefined) {
+      listeners.onError(mismatch);
+    }
+  });
+  webSocket.on("message", (message: Buffer) => listeners.onMessage(message));
+  webSocket.on("pong", (payload) => listeners.onNotice(payload.equals(NOTICES.receiving)));
+  webSocket.on("unexpected-response", (_request, response) => {
+    readRefusal(response, address).then(
+      (body) => {
+        listeners.onRefusal(body);
+        webSocket.terminate();
+      },
+      (error: Error) => listeners.onError(error),
+    );
+  });
+  webSocket.on("error", (error) => listeners.onError(error));
+  webSocket.on("close", () => {
+    const error = new Error("The peer closed the connection");
+    listeners.onClose(Object.assign(error, { code: "ECONNRESET" }));
+  });
+  return { webSocket, socket };
+}
+
+/** A WebSocket with at most one call in flight. It keeps the process alive only during a call. */
+export class Connection implements PooledConnection {
+  heardAt: number = performance.now();
   silentPolls = 0;
   readonly #webSocket: WebSocket;
   /** The underlying TCP socket, even if the connection uses TLS. */
@@ -59,61 +141,27 @@ export class Connection {
   #isReused = false;
   #hasProgressed = false;
 
-  constructor({ address, headers, key }: Destination) {
-    const endpoint = splitAddress(address);
-    const socket = net.connect({ ...endpoint, ...connectOptions() });
-    socket.setNoDelay().setKeepAlive(true, TCP_KEEP_ALIVE_MS);
-    const createConnection = () =>
-      key === undefined ? socket : tls.connect({ ...endpoint, socket, ...clientTlsOptions(key) });
-    this.#socket = socket;
+  constructor(destination: Destination) {
+    const maxPayload = MAX_PREFIX_BYTES + MAX_RESPONSE_BYTES;
+    const opened = openWebSocket(destination, RPC_WEBSOCKET_PATH, maxPayload, {
+      onMessage: (message) => this.#resolve(decodeReply(message)),
+      onNotice: (isReceiving) => {
+        this.#recordHeard();
+        if (isReceiving) {
+          this.#recordProgress();
+        }
+      },
+      onRefusal: (body) => this.#resolve({ isError: true, body }),
+      onError: (error) => this.close(error),
+      onClose: (cause) =>
+        this.close(this.#isReused ? new ReusedConnectionError(cause.message, { cause }) : cause),
+    });
+    this.#webSocket = opened.webSocket;
+    this.#socket = opened.socket;
+  }
 
-    // Use a placeholder host, because a URL cannot hold an IPv6 address with a zone.
-    // `createConnection` supplies the real socket.
-    this.#webSocket = new WebSocket(`ws://peer${RPC_WEBSOCKET_PATH}`, {
-      ...WEBSOCKET_OPTIONS,
-      createConnection,
-      headers: { ...headers, Host: address },
-      maxPayload: MAX_PREFIX_BYTES + MAX_RESPONSE_BYTES,
-      // Use a zero mask, which saves each end a pass over the body. Masking only protects caching
-      // proxies from malicious web pages.
-      generateMask: (mask) => void mask.fill(0),
-    });
-
-    // Check the protocol revision on this side too, in case the peer's build does not. Nodes with
-    // different revisions may disagree about where keys belong.
-    this.#webSocket.on("upgrade", (response) => {
-      const mismatch = findRevisionMismatch(response);
-      if (mismatch !== undefined) {
-        this.close(mismatch);
-      }
-    });
-    this.#webSocket.on("message", (message: Buffer) => this.#resolve(decodeReply(message)));
-    this.#webSocket.on("pong", (payload) => {
-      this.#recordHeard();
-      // Restart the RPC's timeout only for a `receiving` notice. If `executing` did so too, the
-      // caller would keep waiting for a handler that is stuck on its disk.
-      if (payload.equals(NOTICES.receiving)) {
-        this.#recordProgress();
-      }
-    });
-    this.#webSocket.on("unexpected-response", (_request, response) => {
-      readRefusal(response, address).then(
-        (body) => {
-          this.#resolve({ isError: true, body });
-          this.#webSocket.terminate();
-        },
-        (error: Error) => this.close(error),
-      );
-    });
-    this.#webSocket.on("error", (error) => this.close(error));
-    this.#webSocket.on("close", () => {
-      const error = Object.assign(new Error("The peer closed the connection"), {
-        code: "ECONNRESET",
-      });
-      this.close(
-        this.#isReused ? new ReusedConnectionError(error.message, { cause: error }) : error,
-      );
-    });
+  get hasRoom(): boolean {
+    return this.isIdle;
   }
 
   get isIdle(): boolean {
@@ -124,10 +172,7 @@ export class Connection {
     return this.#webSocket.readyState === WebSocket.CLOSED;
   }
 
-  /**
-   * Whether the pending call may be retried on a new connection. A call that has made progress may
-   * not, or a few lost packets would restart a large transfer.
-   */
+  /** A call that has made progress is not, or a few lost packets would restart a large transfer. */
   get hasRetryableCall(): boolean {
     return this.#pending !== undefined && this.#isReused && !this.#hasProgressed;
   }
@@ -174,7 +219,6 @@ export class Connection {
     }
   }
 
-  /** Fails the call in flight, if there is one. */
   close(error: Error): void {
     this.#endCall()?.reject(error);
     this.#webSocket.terminate();

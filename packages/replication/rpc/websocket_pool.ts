@@ -1,7 +1,8 @@
 // Sends RPCs to one peer over a few WebSockets. The peer closes those that stay idle.
 //
-// A connection carries one call at a time, so RPCs that wait or take long have *lanes* of their
-// own. A vote then neither queues behind them, nor finds that they have taken its open connection.
+// Small RPCs share one stream (frames.ts). Every other connection carries one call at a time, so
+// RPCs that wait or take long have *lanes* of their own. A large vote then neither queues behind
+// them, nor finds that they have taken its open connection.
 //
 // A restarted firewall silently drops all open connections, and finding them one by one would take
 // a timeout each. The peer reports on every slow call, so silence means that either the connection
@@ -10,13 +11,23 @@
 // this check would double the load of a peer that is already overloaded.
 import { clearInterval, performance, Semaphore, setInterval, withTimeout } from "@dnd/async";
 import { RPCS } from "./catalog.ts";
+import { MAX_STREAM_CALLS, MAX_STREAM_REQUEST_BYTES } from "./frames.ts";
+import { Stream, TOO_LARGE } from "./stream_client.ts";
 import { notDeliveredError, type TransportRequest } from "./transport.ts";
 import { PROGRESS_INTERVAL_MS, type Reply } from "./websocket.ts";
-import { Connection, type Destination, ReusedConnectionError } from "./websocket_client.ts";
+import {
+  Connection,
+  type Destination,
+  type PooledConnection,
+  ReusedConnectionError,
+} from "./websocket_client.ts";
 
 /** The limit for each lane. `prompt` fits all batches that a `RemoteReplica` can have in flight. */
 export const MAX_CONNECTIONS = { prompt: 48, pages: 8, paced: 8, longPolls: 8 } as const;
-type LaneName = keyof typeof MAX_CONNECTIONS;
+type LaneName = keyof typeof MAX_CONNECTIONS | "stream";
+
+/** Half of what the receiver allows, which counts a call until it has flushed the reply. */
+const MAX_CALLS_ON_STREAM = MAX_STREAM_CALLS / 2;
 
 /** A call that is silent for this many polls starts a `Check`. A healthy peer reports sooner. */
 const SUSPICIOUS_POLLS = 5;
@@ -27,14 +38,15 @@ const CHECK_TIMEOUT_MS = 4_000;
 const CHECK_PAUSE_MS = 5_000;
 
 interface Lane {
+  readonly isStream: boolean;
   readonly slots: Semaphore;
   /** Calls take the first idle connection, so that the surplus from a burst can time out. */
-  connections: Connection[];
+  connections: PooledConnection[];
 }
 
 /** An attempt to reach the peer on a new connection, because an old one is silent. */
 interface Check {
-  readonly suspect: Connection;
+  readonly suspect: PooledConnection;
   readonly startedAt: number;
   polls: number;
   /** The value of `polls` when the peer answered. */
@@ -65,15 +77,16 @@ export class WebSocketPool {
     return Object.values(this.#lanes).some(({ slots }) => !slots.isIdle);
   }
 
-  get #connections(): Connection[] {
+  get #connections(): PooledConnection[] {
     return Object.values(this.#lanes).flatMap(({ connections }) => connections);
   }
 
   /** Sends a request. If the peer refuses the handshake, its error is the reply. */
   async call(request: TransportRequest): Promise<Reply> {
-    const name = request.isPaced === true ? "paced" : RPCS[request.name].lane;
+    const name = laneOf(request);
     const lane = (this.#lanes[name] ??= {
-      slots: new Semaphore(MAX_CONNECTIONS[name]),
+      isStream: name === "stream",
+      slots: new Semaphore(name === "stream" ? MAX_CALLS_ON_STREAM : MAX_CONNECTIONS[name]),
       connections: [],
     });
 
@@ -82,21 +95,30 @@ export class WebSocketPool {
       await lane.slots.acquire({ signal: request.signal });
     }
 
-    let connection = lane.connections.find(({ isIdle }) => isIdle);
+    let connection = lane.connections.find(({ hasRoom }) => hasRoom);
+    let reply: Reply;
     try {
       connection ??= this.#connect(lane);
-      return await connection.call(request);
+      reply = await connection.call(request);
     } catch (error) {
-      if (error instanceof ReusedConnectionError) {
-        return await this.#retry(lane, request, error);
-      }
       if (request.signal.aborted && (connection?.silentPolls ?? 0) >= TIMED_OUT_POLLS) {
         this.#closeStaleIdleConnections(error as Error);
       }
-      throw error;
+      if (!(error instanceof ReusedConnectionError)) {
+        throw error;
+      }
+      reply = await this.#retry(lane, request, error);
     } finally {
       lane.slots.release();
     }
+
+    if (reply !== TOO_LARGE) {
+      return reply;
+    }
+    return await this.call({ ...request, isSmall: false }).catch((error: unknown) => {
+      const message = "The peer has run the RPC, but cannot be reached for its large response";
+      throw isUndelivered(error) ? new Error(message, { cause: error }) : error;
+    });
   }
 
   /** Fails the calls that are in flight or waiting. */
@@ -111,21 +133,28 @@ export class WebSocketPool {
   /** Sends a request again on a new connection, which is safe because all RPCs are idempotent. */
   async #retry(lane: Lane, request: TransportRequest, firstError: Error): Promise<Reply> {
     try {
-      return await this.#connect(lane).call(request);
+      request.signal.throwIfAborted();
+      // The calls of a stream fail together, and share its successor.
+      const stream = lane.isStream ? lane.connections.find(({ hasRoom }) => hasRoom) : undefined;
+      return await (stream ?? this.#connect(lane)).call(request);
     } catch (error) {
+      // The successor may be replaced too, as when several writes time out on a stalled disk. That
+      // must not fail the lookups beside them, which their own timeouts limit.
+      if (error instanceof ReusedConnectionError) {
+        return await this.#retry(lane, request, firstError);
+      }
       // If the retry cannot connect, throw the first error. A connect error would mark the request
       // as undelivered, but the peer may have applied the first attempt and then crashed.
-      const { syscall, code } = error as NodeJS.ErrnoException;
-      throw syscall === "connect" || code === "unreachable" ? firstError : error;
+      throw isUndelivered(error) ? firstError : error;
     }
   }
 
-  #connect(lane: Lane): Connection {
+  #connect(lane: Lane): PooledConnection {
     if (this.#closing.signal.aborted) {
       throw notDeliveredError("Cannot send an RPC: its connection pool was closed");
     }
 
-    const connection = new Connection(this.#destination);
+    const connection = new (lane.isStream ? Stream : Connection)(this.#destination);
     lane.connections = [...lane.connections.filter(({ isClosed }) => !isClosed), connection];
     return connection;
   }
@@ -157,13 +186,13 @@ export class WebSocketPool {
     }
   }
 
-  #findSilent(polls: number): Connection | undefined {
+  #findSilent(polls: number): PooledConnection | undefined {
     return this.#connections.find(
       ({ hasRetryableCall, silentPolls }) => hasRetryableCall && silentPolls >= polls,
     );
   }
 
-  async #startCheck(suspect: Connection): Promise<void> {
+  async #startCheck(suspect: PooledConnection): Promise<void> {
     const check: Check = { suspect, startedAt: performance.now(), polls: 0 };
     this.#check = check;
     try {
@@ -209,4 +238,17 @@ export class WebSocketPool {
       this.#nextCheckAt = check.startedAt + CHECK_PAUSE_MS;
     }
   }
+}
+
+/** Whether an error would tell the caller that its request has not reached the peer. */
+function isUndelivered(error: unknown): boolean {
+  const { syscall, code } = error as NodeJS.ErrnoException;
+  return syscall === "connect" || code === "unreachable";
+}
+
+function laneOf({ name, body, isPaced, isSmall }: TransportRequest): LaneName {
+  if (isSmall === true && body.length <= MAX_STREAM_REQUEST_BYTES) {
+    return "stream";
+  }
+  return isPaced === true ? "paced" : RPCS[name].lane;
 }

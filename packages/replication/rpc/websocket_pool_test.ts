@@ -104,15 +104,31 @@ for (const [mode, psks] of Object.entries({ "with keys": keys, "without keys @sl
     const sendMany = (count: number, request?: Partial<TransportRequest>) =>
       Promise.all(Array.from({ length: count }, () => send(request)));
 
-    it("lets a message outlast every time limit while it moves, in both directions @slow", async () => {
-      await start({ probationMs: 1_000, requestMs: 1_000, idleMs: 1_000 });
-      // Even one TLS record takes longer than the limits.
-      proxy.bytesPerTick = 100;
-      const body = randomBytes(20_000);
+    for (const [connection, isSmall] of [
+      ["a connection", false],
+      ["the stream", true],
+    ] as const) {
+      it(`lets a message on ${connection} outlast every time limit while it moves @slow`, async () => {
+        await start({ probationMs: 1_000, requestMs: 1_000, idleMs: isSmall ? 60_000 : 1_000 });
+        // Even one TLS record takes longer than the limits.
+        proxy.bytesPerTick = 100;
+        const body = randomBytes(20_000);
 
-      expect(await send({ body }, 1_000)).to.deep.equal(body);
-      await send();
-      expect(proxy.connectionCount).to.equal(1);
+        expect(await send({ body, isSmall }, 1_000)).to.deep.equal(body);
+        await send({ isSmall });
+        expect(proxy.connectionCount).to.equal(1);
+      });
+    }
+
+    it("repeats the calls of a dropped stream on one new stream", async () => {
+      await start();
+      await sendMany(5, { isSmall: true });
+      proxy.dropConnections();
+
+      await sendMany(5, { isSmall: true });
+
+      // The second connection is that of the check.
+      expect(proxy.connectionCount).to.equal(3);
     });
 
     for (const [behavior, handshakeMs, progressCount] of [

@@ -12,8 +12,6 @@ import {
   type Call,
   decodeCall,
   encodeReply,
-  MAX_BODY_BYTES,
-  MAX_PREFIX_BYTES,
   NOTICES,
   PROGRESS_BYTES,
   type Reply,
@@ -21,10 +19,10 @@ import {
 } from "./websocket.ts";
 
 /** The sizes of the largest frame header, and of an empty masked frame (RFC 6455, section 5.2). */
-const MAX_FRAME_HEADER_BYTES = 14;
+export const MAX_FRAME_HEADER_BYTES = 14;
 const EMPTY_FRAME_BYTES = 6;
 
-interface Service {
+export interface Service {
   connections: ConnectionTable;
   /** Resolves to the encoded response. */
   execute(call: Call, exchange: Exchange): Promise<Uint8Array>;
@@ -41,20 +39,25 @@ export function isHandshake({ method, headers }: IncomingMessage): boolean {
   return method !== "POST" && !hasBody;
 }
 
-/** Completes the handshake, and serves calls until the connection closes. */
-export function acceptWebSocket(request: IncomingMessage, head: Buffer, service: Service): void {
-  const { socket } = request;
+/** Completes the handshake, and passes the WebSocket on. */
+export function acceptWebSocket(
+  request: IncomingMessage,
+  head: Buffer,
+  maxPayload: number,
+  serve: (webSocket: WebSocket) => void,
+): void {
   const server = new WebSocketServer({
     ...WEBSOCKET_OPTIONS,
     noServer: true,
     clientTracking: false,
-    maxPayload: MAX_PREFIX_BYTES + MAX_BODY_BYTES,
+    maxPayload,
   });
   server.on("headers", (lines) => lines.push(REVISION_HEADER));
-  server.handleUpgrade(request, socket, head, (webSocket) => serve(webSocket, socket, service));
+  server.handleUpgrade(request, request.socket, head, serve);
 }
 
-function serve(webSocket: WebSocket, socket: Socket, service: Service): void {
+/** Serves one call at a time, until the connection closes. */
+export function serveCalls(webSocket: WebSocket, socket: Socket, service: Service): void {
   const { connections } = service;
   /** The exchange whose request is arriving. */
   let arriving: Exchange | undefined;

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Health, Ring } from "@dnd/api";
-import { majorityOf } from "../coordinator/policy/levels.ts";
+import { majorityOf } from "../coordinator/exchange/levels.ts";
 import type { MemberReplicas } from "../peers/peer_status.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";

@@ -64,27 +64,23 @@ export class RequestStats {
   }
 
   /** Passes on what an answer says of itself, to its request and to the metrics. */
-  report<T extends Answer>(request: Request, kind: OperationKind, pending: Promise<T>): Promise<T> {
+  recordAnswer(request: Request, kind: OperationKind, answer: Answer): void {
     const { events } = this.#context;
-    const access = kind === "read" ? "read" : "write";
-    const onAnswer = (answer: T) => {
-      const { isDegraded, repeatCount = 0 } = answer;
-      request.recordAnswer(answer);
-      if (repeatCount > 0) {
-        events.emit("repeat", repeatCount);
-      }
-      if (isDegraded) {
-        this.#degradedCount++;
-        this.#lastDegradedAt = performance.now();
-        events.emit("degraded", access);
-      }
-      return answer;
-    };
-    return pending.then(onAnswer, (error: unknown) => {
-      if (hasCode(error, "quorum-unavailable")) {
-        events.emit("quorumFailure", access);
-      }
-      throw error;
-    });
+    const { isDegraded, repeatCount = 0 } = answer;
+    request.recordAnswer(answer);
+    if (repeatCount > 0) {
+      events.emit("repeat", repeatCount);
+    }
+    if (isDegraded) {
+      this.#degradedCount++;
+      this.#lastDegradedAt = performance.now();
+      events.emit("degraded", kind === "read" ? "read" : "write");
+    }
+  }
+
+  recordFailure(kind: OperationKind, error: unknown): void {
+    if (hasCode(error, "quorum-unavailable")) {
+      this.#context.events.emit("quorumFailure", kind === "read" ? "read" : "write");
+    }
   }
 }

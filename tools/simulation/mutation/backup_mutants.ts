@@ -69,7 +69,8 @@ export const BACKUP_MUTANTS: Record<string, Mutant> = {
   },
   "backup: one peer is enough": {
     file,
-    original: "isQuorum(countReplicas(responses, replicaIds), required)",
+    original:
+      "isQuorum(countReplicas({ registered, responseOf: (id) => responses.get(id) }), required)",
     replacement: "responses.size > 1",
     caughtBy: "backup-5-of-5",
   },

@@ -23,14 +23,14 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "read-only update: the read asks one replica": {
     file: "replication/atomic/read_only_update.ts",
-    original: 'read(replicas, [key], "value")[0]',
-    replacement: "replicas.peek(key)",
+    original: 'await replicas.read(key, "value")',
+    replacement: "(await replicas.peek(key)) ?? {}",
     caughtBy: "refusal-from-stale-copy",
   },
   "read-only update: the record is not repaired": {
     file: "replication/atomic/read_only_update.ts",
-    original: 'read(replicas, [key], "value")[0]',
-    replacement: 'replicas.lookUp([key], "value")[0]',
+    original: 'replicas.read(key, "value")',
+    replacement: 'replicas.lookUp(key, "value")',
     caughtBy: "refusal-from-partial-delete",
   },
   "read-only update: only the first command counts": {
@@ -62,8 +62,8 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a result is reported before its commit": {
     file: "replication/atomic/proposer.ts",
-    original: "await (replicas.ignoringIntents().store([entry])[0] as Promise<Acks>)",
-    replacement: "(replicas.store([entry])[0].catch(() => {}), { acked: 2 })",
+    original: "await replicas.ignoringIntents().store(entry)",
+    replacement: "(replicas.store(entry).catch(() => {}), { acked: 2 })",
     caughtBy: "slow-commit",
   },
   "consensus: an accepted proposal is not adopted": {
@@ -276,7 +276,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "write-during-create-slow-writer",
   },
   "consensus: a first write does not wait for a second clock": {
-    file: "replication/coordinator/policy/lookup.ts",
+    file: "replication/coordinator/lookup.ts",
     original: "await awaitSecondClock(context, keyRead.signal);",
     replacement: "",
     caughtBy: "write-during-create-slow-writer",
@@ -327,7 +327,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a proposer counts the vote of a peer that is not in sync": {
     file: "replication/peers/remote_replica.ts",
-    original: "{ vote, isInSync: inSync.has(partitionOf(key)) }",
+    original: "{ vote, isInSync }",
     replacement: "{ vote, isInSync: true }",
     caughtBy: "lost-registers",
   },

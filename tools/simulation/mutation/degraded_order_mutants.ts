@@ -9,7 +9,7 @@ export const DEGRADED_ORDER_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "updates-after-degraded-writes",
   },
   "order: a write that degrades once it is sent is not demoted": {
-    file: "replication/coordinator/policy/prefer_quorum.ts",
+    file: "replication/coordinator/replicate.ts",
     original: "{ isDemoted: true }",
     replacement: "{}",
     caughtBy: "link-fails-between-round-trips-of-3",

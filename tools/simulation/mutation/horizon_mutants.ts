@@ -175,7 +175,7 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
   },
   "horizon: a slow clock dates a delete before the horizon": {
     file: "replication/coordinator/new_entries.ts",
-    original: "ticket.clock.isUnsupported",
+    original: "permit.clock.isUnsupported",
     replacement: "false",
     caughtBy: "delete-behind-horizon",
   },
@@ -281,9 +281,9 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     caughtBy: "write-outlasts-quarantine",
   },
   "horizon: a read that learns the horizon returns the local value": {
-    file: "replication/replica/quarantine.ts",
-    original: "isReadOnly && this.isOutdated",
-    replacement: "false",
+    file: "replication/request_coordinator.ts",
+    original: "this.#context.quarantine.checkCurrent();",
+    replacement: "",
     caughtBy: "outdated-coordinator",
   },
   "horizon: an outdated node serves its peers": {

@@ -213,7 +213,7 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     caughtBy: "late-write-during-purge",
   },
   "a purge keeps an isolated node from accepting writes": {
-    file: "replication/coordinator/policy/fallbacks.ts",
+    file: "replication/coordinator/fallbacks.ts",
     original: "placement.states.stopPurging([partition]);",
     replacement: "",
     caughtBy: "sloppy-write-during-purge",

@@ -45,18 +45,18 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a full disk's refusal counts as an acknowledgement": {
     file: "replication/peers/remote_replica.ts",
-    original: "refused.has(position)",
+    original: "refusedEntries.includes(position)",
     replacement: "false",
     caughtBy: "all-disks-full",
   },
   "a full disk fails all writes of an RPC": {
     file: "replication/peers/remote_replica.ts",
-    original: "refused.has(position)",
-    replacement: "refused.size > 0",
+    original: "refusedEntries.includes(position)",
+    replacement: "refusedEntries.length > 0",
     caughtBy: "full-disk-mixed-batch",
   },
   "a quorum read returns a value that full disks have refused": {
-    file: "replication/coordinator/policy/quorum.ts",
+    file: "replication/coordinator/read.ts",
     original: "refusedVersion = newest.version;",
     replacement: "return { record: newest, isDegraded: false };",
     caughtBy: "full-disk-partial-write",
@@ -214,7 +214,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Slow replicas
   "latency: a quorum read prefers a slow replica": {
-    file: "replication/coordinator/policy/first_choice.ts",
+    file: "replication/coordinator/exchange/first_choice.ts",
     original: 'health === "healthy"',
     replacement: 'health === "healthy" || health === "slow"',
     caughtBy: "slow-replica",
@@ -276,7 +276,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "corrupted-placement",
   },
   "data loss: a damaged replica serves reads on its own": {
-    file: "replication/coordinator/policy/lookup.ts",
+    file: "replication/coordinator/lookup.ts",
     original: "placement.states.isDamaged(partition)",
     replacement: "false",
     caughtBy: "damaged-replica-alone",
@@ -290,9 +290,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Quorums
   "a coordinator waits for a quorum that is impossible": {
-    file: "replication/coordinator/policy/quorum_call.ts",
-    original: 'verdict === "lost"',
-    replacement: "false",
+    file: "replication/coordinator/exchange/verdict.ts",
+    original: 'isLost ? "fail" : "ask"',
+    replacement: '"ask"',
     caughtBy: "impossible-quorum",
   },
   "a starting node takes its peers as down": {
@@ -308,34 +308,34 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "routing-table-in-responses",
   },
   "a quorum write does not read the current version from a quorum": {
-    file: "replication/coordinator/policy/quorum.ts",
-    original: "findVersion(this.#context, keyRead, () => this.#ask(keyRead))",
+    file: "replication/coordinator/write.ts",
+    original: 'lookUp(context, run[0].key, "version", permit)',
     replacement:
-      'this.#context.map.reader.read(key, "header").then((record) => ({ record, isDegraded: false }))',
+      'context.map.reader.read(run[0].key, "header").then((record) => ({ record, isDegraded: false }))',
     caughtBy: "write-after-fast-clock",
   },
   "a quorum read skips the write-back": {
     file: "replication/coordinator/read.ts",
-    original: "found.repair === undefined",
-    replacement: "true",
+    original: "return needsRepair(found) ?",
+    replacement: "return false ?",
     caughtBy: "monotonic-quorum-reads",
   },
 
   // Plain reads and sloppy writes
   "no fallback stores a write while the replicas are down": {
-    file: "replication/coordinator/policy/fallbacks.ts",
+    file: "replication/coordinator/fallbacks.ts",
     original: "of rankFallbacks(context, partition)",
     replacement: "of []",
     caughtBy: "sloppy-write",
   },
   "a read does not consult the fallback": {
-    file: "replication/coordinator/policy/fallbacks.ts",
-    original: "peer && keyRead.ask(rpc.to(peer), { signal, priority })",
+    file: "replication/coordinator/fallbacks.ts",
+    original: "peer && keyRead.from(rpc.to(peer))",
     replacement: "undefined",
     caughtBy: "sloppy-write",
   },
   "a key is reported as absent without an in-sync replica": {
-    file: "replication/coordinator/policy/lookup.ts",
+    file: "replication/coordinator/lookup.ts",
     original: "isUnchecked || !isLive(newestResponse(context, responses).record, map.clock.now())",
     replacement: "isUnchecked",
     caughtBy: "unreachable-replica",
@@ -378,8 +378,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "prefix delete: a partial delete is repaired only on a majority at all": {
     file: "replication/coordinator/ranges/disputed.ts",
-    original: 'found.repair("as-a-write")',
-    replacement: "found.repair()",
+    original: '"as-a-write"',
+    replacement: '"majority"',
     caughtBy: "list-after-partial-delete",
   },
   "count: a caught-up replica is not preferred": {
@@ -626,7 +626,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a refused entry is acknowledged if its partition stops draining": {
     file: "replication/replica/write.ts",
-    original: "[...dropped, ...draining]",
+    original: "dropped.concat(draining)",
     replacement: "draining",
     caughtBy: "refusal-while-draining",
   },
@@ -797,19 +797,19 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Hinted handoff
   "hints: a plain write leaves no hint for a replica that is down": {
-    file: "replication/coordinator/policy/one.ts",
+    file: "replication/coordinator/one.ts",
     original: "hints.addForDownReplicas(entry.key);",
     replacement: "",
     caughtBy: "hints-after-restart",
   },
   "hints: a quorum write leaves no hint for a replica that is down": {
-    file: "replication/coordinator/policy/quorum.ts",
-    original: "this.#context.hints.addForDownReplicas(entry.key);",
+    file: "replication/coordinator/replicate.ts",
+    original: "context.hints.addForDownReplicas(entry.key);",
     replacement: "",
     caughtBy: "hints-after-restart",
   },
   "hints: a register leaves no hint for a replica that is down": {
-    file: "replication/coordinator/policy/strict.ts",
+    file: "replication/coordinator/strict_replicas.ts",
     original: "hints.addForDownReplicas(registerKey(message));",
     replacement: "",
     caughtBy: "hints-after-restart",

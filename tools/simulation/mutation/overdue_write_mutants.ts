@@ -33,14 +33,14 @@ export const OVERDUE_WRITE_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "repeated-pauses",
   },
   "overdue writes: a write is never refused": {
-    file: "replication/gate/ticket.ts",
+    file: "replication/gate/permit.ts",
     original: "refusal instanceof DndError",
     replacement: "false",
     caughtBy: "backlog-after-pause",
   },
   "overdue writes: an update is never refused": {
     file: "replication/atomic/update.ts",
-    original: "request.guard = ticket;",
+    original: "request.guard = permit;",
     replacement: "",
     caughtBy: "backlog-after-pause",
   },
@@ -57,7 +57,7 @@ export const OVERDUE_WRITE_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "harmless-writes-after-pause",
   },
   "overdue writes: a first phase from before the pause is trusted": {
-    file: "replication/coordinator/policy/lookup.ts",
+    file: "replication/coordinator/lookup.ts",
     original: "context.pauses.pausedSince(startedAt) !== undefined",
     replacement: "false",
     caughtBy: "pause-during-first-phase",
@@ -76,7 +76,7 @@ export const OVERDUE_WRITE_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "overdue writes: the node's own writes count as newer": {
     file: "replication/coordinator/new_entries.ts",
-    original: "ticket.recordVersion(entry.version);",
+    original: "permit.recordVersion(entry.version);",
     replacement: "",
     caughtBy: "harmless-writes-after-pause",
   },

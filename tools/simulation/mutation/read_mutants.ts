@@ -15,13 +15,13 @@ export const READ_MUTANTS: Record<string, Mutant> = {
     caughtBy: "one-copy-per-read",
   },
   "digest reads: a silent fetch is not hedged": {
-    file: "replication/coordinator/policy/key_read.ts",
+    file: "replication/coordinator/key_read.ts",
     original: "() => source.isFetchStalled",
     replacement: "() => false",
     caughtBy: "silent-fetch",
   },
   "digest reads: a replica that has failed a fetch still counts with its header": {
-    file: "replication/coordinator/policy/key_read.ts",
+    file: "replication/coordinator/key_read.ts",
     original: "this.#failed?.has(replica) === true",
     replacement: "false",
     caughtBy: "failed-fetch",
@@ -34,25 +34,25 @@ export const READ_MUTANTS: Record<string, Mutant> = {
   },
   "digest reads: each read repair sends a value that is already on its way": {
     file: "replication/peers/write_queue.ts",
-    original: "isSameValue(latest.entry, entry)",
+    original: "isSameValue(latest.write.entry, entry)",
     replacement: "false",
     caughtBy: "hot-key-repair",
   },
   "digest reads: a retry fetches from another replica": {
-    file: "replication/coordinator/policy/key_read.ts",
+    file: "replication/coordinator/key_read.ts",
     original: "sender?.id ?? memberId",
     replacement: "memberId",
     caughtBy: "retry-joins-fetch",
   },
   "digest reads: a later version from a fetch is not written back": {
-    file: "replication/coordinator/policy/lookup.ts",
-    original: "return { record, isFromQuorum, isDegraded, responses, repair: undefined };",
+    file: "replication/coordinator/lookup.ts",
+    original: "if (newest === undefined || found.record !== undefined) {",
     replacement:
-      "return { record, isFromQuorum: isFromQuorum && record?.version === newest?.version, isDegraded, responses };",
+      "if (newest === undefined || found.record !== undefined) { found.isFromQuorum &&= found.record?.version === newest?.version;",
     caughtBy: "write-before-fetch",
   },
   "digest reads: a write-back skips replicas that have an older version": {
-    file: "replication/coordinator/policy/quorum.ts",
+    file: "replication/coordinator/read.ts",
     original: "!supersedes(newest, response.record)",
     replacement: "true",
     caughtBy: "write-before-fetch",

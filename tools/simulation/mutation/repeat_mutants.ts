@@ -191,9 +191,9 @@ export const REPEAT_MUTANTS: Readonly<Record<string, Mutant>> = {
   // Timestamps
   "repeats: a node raises the version of a superseded copy": {
     file: "replication/coordinator/new_entries.ts",
-    original: "const entry = entryFor(operation, ticket.issuedAt, { replaces, isDegraded });",
+    original: "const entry = entryFor(operation, permit.issuedAt, { replaces, isDegraded });",
     replacement:
-      "let entry = entryFor(operation, ticket.issuedAt, { replaces, isDegraded }); if (replaces && firstStamp(replaces.version) > entry.version) { entry = entryFor({ ...operation, timestamp: undefined }, ticket.issuedAt, { replaces, isDegraded }); }",
+      "let entry = entryFor(operation, permit.issuedAt, { replaces, isDegraded }); if (replaces && firstStamp(replaces.version) > entry.version) { entry = entryFor({ ...operation, timestamp: undefined }, permit.issuedAt, { replaces, isDegraded }); }",
     caughtBy: "late-put",
   },
   "repeats: a superseded copy is acknowledged": {
@@ -216,9 +216,9 @@ export const REPEAT_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "repeats: a repeat that finds its version is not replicated": {
     file: "replication/coordinator/write.ts",
-    original: "lastOf(replicas.store(next.entries))",
+    original: "replicate(context, entry, permit)",
     replacement:
-      "(next.entries[0].version === found.record?.version ? { acked: 2 } : lastOf(replicas.store(next.entries)))",
+      "entry.version === found.record?.version ? { acked: 2 } : replicate(context, entry, permit)",
     caughtBy: "repeat-of-partial-put",
   },
   "repeats: a TTL counts from the arrival of each copy": {

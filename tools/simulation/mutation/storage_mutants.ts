@@ -58,7 +58,7 @@ export const STORAGE_MUTANTS: Record<string, Mutant> = {
   },
   "a coordinator takes an unreadable key for absent": {
     file: "replication/peers/read_queue.ts",
-    original: "unreadable.has(key)",
+    original: "unreadableKeys.includes(key)",
     replacement: "false",
     caughtBy: "unreadable-on-peer-reads",
   },

@@ -2,7 +2,7 @@
 // their intents, and computes the decision. It does no I/O.
 import type { Decision, Entry, Vote } from "@dnd/protocol";
 import { type Clock, diskFullError, versionTime } from "@dnd/store/replica";
-import type { StrictReplicas } from "../../coordinator/replicas.ts";
+import type { StrictReplicas } from "../../coordinator/strict_replicas.ts";
 import { Receipts } from "../../paxos/receipts.ts";
 import {
   encodeDecision,

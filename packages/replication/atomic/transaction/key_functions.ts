@@ -14,7 +14,7 @@ import { MAX_DECISION_KEYS } from "../../paxos/transaction.ts";
 import type { ReadDetail } from "../../replica/replica.ts";
 import type { UpdateRequest } from "../change.ts";
 import type { KeyState } from "../key_state.ts";
-import { replicasFor, type UpdateOptions, type UpdateTicket } from "../update.ts";
+import { replicasFor, type UpdateOptions, type UpdatePermit } from "../update.ts";
 import { MAX_TRANSACTION_BYTES, type TransactionStep, type StepResult } from "./evaluate_steps.ts";
 import { readTogether } from "./read_only.ts";
 import { checkSizes, MAX_LOADED_BYTES, submit } from "./transact.ts";
@@ -52,12 +52,12 @@ export function checkKeys(keys: readonly string[]): void {
 export async function modifyKeys<T>(
   context: NodeContext,
   options: ModifyKeysOptions & { keys: readonly string[]; change: KeysChangeFunction<T> },
-  ticket: UpdateTicket,
+  permit: UpdatePermit,
 ): Promise<RunResult<T>> {
   const { keys, change, inputBytes, likelyEffect, maxValueBytes } = options;
-  const steps = (states: readonly KeyState[]) => stepsOf(change, states, ticket);
+  const steps = (states: readonly KeyState[]) => stepsOf(change, states, permit);
   const request = { keys, steps, inputBytes, likelyEffect };
-  const { outcome } = await submit(context, request, ticket, { level: "quorum", maxValueBytes });
+  const { outcome } = await submit(context, request, permit, { level: "quorum", maxValueBytes });
 
   const result =
     outcome.status === "rejected"
@@ -69,18 +69,18 @@ export async function modifyKeys<T>(
 export async function readKeys(
   context: NodeContext,
   keys: readonly string[],
-  ticket: UpdateTicket,
+  permit: UpdatePermit,
   { detail = "value", beforeLoad }: ReadKeysOptions,
 ): Promise<RunResult<FoundKey<FoundValue>[]>> {
-  const replicas = replicasFor(context, ticket);
-  const records = await readTogether(replicas, ticket, keys, detail, (headers) => {
+  const replicas = replicasFor(context, permit);
+  const records = await readTogether(replicas, permit, keys, detail, (headers) => {
     const bytes = detail === "value" ? checkSizes(headers) : 0;
     beforeLoad?.(bytes);
     return bytes;
   });
   if (records === undefined) {
     const change = (found: readonly FoundKey[]) => ({ changes: new Map(), result: [...found] });
-    return modifyKeys(context, { keys, change }, ticket);
+    return modifyKeys(context, { keys, change }, permit);
   }
 
   const now = context.map.clock.now();
@@ -95,7 +95,7 @@ export async function readKeys(
 function stepsOf<T>(
   change: KeysChangeFunction<T>,
   states: readonly KeyState[],
-  guard: UpdateTicket,
+  guard: UpdatePermit,
 ): TransactionStep[] {
   const { key: firstKey } = (states[0] as KeyState).entry;
   const toStep = (key: string, apply: TransactionStep["change"]): TransactionStep => {

@@ -3,10 +3,10 @@
 // al., "Atomic Snapshots of Shared Memory", 1993). Versions never return, and a delete leaves a
 // tombstone, so a key cannot have changed and changed back.
 import { withoutBallot } from "@dnd/store/replica";
-import { read } from "../../coordinator/read.ts";
-import type { Found, StrictReplicas } from "../../coordinator/replicas.ts";
+import type { Found } from "../../coordinator/lookup.ts";
+import type { StrictReplicas } from "../../coordinator/strict_replicas.ts";
 import type { KeyRecord, ReadDetail } from "../../replica/replica.ts";
-import type { UpdateTicket } from "../update.ts";
+import type { UpdatePermit } from "../update.ts";
 import { mapInChunks } from "./in_chunks.ts";
 
 /** After this many, the keys are too busy, and the transaction places intents. */
@@ -20,16 +20,17 @@ const MAX_ATTEMPTS = 3;
  */
 export async function readTogether(
   replicas: StrictReplicas,
-  ticket: Pick<UpdateTicket, "runLoad">,
+  permit: Pick<UpdatePermit, "runLoad">,
   keys: readonly string[],
   detail: ReadDetail,
   checkSizes: (headers: readonly Found[]) => number,
 ): Promise<(KeyRecord | undefined)[] | undefined> {
-  const readAll = (form: ReadDetail) => mapInChunks(keys, (chunk) => read(replicas, chunk, form));
+  const readAll = (form: ReadDetail) =>
+    mapInChunks(keys, (chunk) => chunk.map((key) => replicas.read(key, form)));
   let earlier = keys.length === 1 ? undefined : await readAll("header");
 
   // All attempts share one wait for memory, because each keeps the values of the one before.
-  return ticket.runLoad(checkSizes(earlier ?? []), async () => {
+  return permit.runLoad(checkSizes(earlier ?? []), async () => {
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       const later = await readAll(detail);
       if (earlier?.every((found, at) => versionOf(found) === versionOf(later[at])) ?? true) {

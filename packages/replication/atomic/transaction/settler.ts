@@ -4,7 +4,7 @@ import { DndError } from "@dnd/api";
 import { InFlightMap, performance, sleep, withTimeout } from "@dnd/async";
 import { ballotOfRecord, type Decision, type Intent, type PaxosMessage } from "@dnd/protocol";
 import type { Clock } from "@dnd/store/replica";
-import type { StrictReplicas } from "../../coordinator/replicas.ts";
+import type { StrictReplicas } from "../../coordinator/strict_replicas.ts";
 import type { ReplicationEmitter } from "../../events.ts";
 import type { Shrinker } from "../../paxos/shrinking.ts";
 import {
@@ -105,7 +105,7 @@ export class RecordSettler implements Settler {
       // The tombstone goes last, or others would replace intents whose resolutions are on the way.
       const sends = [
         ...resolutions.map((each) => () => replicas.poll(each)),
-        () => Promise.all(replicas.store([tombstone])),
+        () => replicas.store(tombstone),
       ];
       return mapInChunks(sends, (chunk) => chunk.map((each) => Promise.allSettled([each()])));
     };
@@ -124,7 +124,7 @@ export class RecordSettler implements Settler {
     for (let delayMs = FIRST_POLL_DELAY_MS; !this.#ended.has(record); delayMs *= 2) {
       // Probe first. A coordinator that has just finished has left the tombstone by then.
       const isAbandoned = await this.#isAbandoned(intent, forcedAt - performance.now());
-      if ((await replicas.lookUp([record], "version")[0])?.record !== undefined) {
+      if ((await replicas.lookUp(record, "version")).record !== undefined) {
         this.#recordEnd(record);
       } else if (isAbandoned || performance.now() >= forcedAt) {
         await this.settle(record, signal);
@@ -169,10 +169,10 @@ export class RecordSettler implements Settler {
       const decision = encoded && decodeDecision(encoded);
       if (!hasEnded) {
         const entries = decision === undefined ? [] : entriesOf(decision);
-        await mapInChunks(entries, (chunk) => replicas.store(chunk));
+        await mapInChunks(entries, (chunk) => chunk.map((entry) => replicas.store(entry)));
         this.#events.emit("transactionSettled", decision === undefined ? "aborted" : "committed");
       }
-      await replicas.store([tombstoneFor(record, ballot)])[0];
+      await replicas.store(tombstoneFor(record, ballot));
       this.#recordEnd(record);
       if (this.#settledReceipts.size >= MAX_SETTLED_RECORDS) {
         this.#settledReceipts.clear();

@@ -4,7 +4,7 @@ import { recordKey } from "@dnd/protocol";
 import { nextVersion } from "@dnd/store/replica";
 import { expect } from "chai";
 import { patiently, StaticCluster } from "../../_test_utils.ts";
-import { Strict } from "../../coordinator/policy/strict.ts";
+import { StrictReplicas } from "../../coordinator/strict_replicas.ts";
 import { tombstoneFor } from "../../paxos/transaction.ts";
 
 describe("RecordSettler", () => {
@@ -33,7 +33,7 @@ describe("RecordSettler", () => {
     const { map, settler } = cluster.node(0);
     const ballot = nextVersion(map.clock.now());
     const record = recordKey(0, ballot);
-    const poll = mock.method(Strict.prototype, "poll", () => new Promise(() => {}));
+    const poll = mock.method(StrictReplicas.prototype, "poll", () => new Promise(() => {}));
 
     settler.release(
       record,

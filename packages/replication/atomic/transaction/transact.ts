@@ -20,9 +20,8 @@ import {
   valueBytesOf,
   type WriteAck,
 } from "../../coordinator/operation.ts";
-import { requiredResponses } from "../../coordinator/policy/levels.ts";
-import { One } from "../../coordinator/policy/one.ts";
-import type { Found } from "../../coordinator/replicas.ts";
+import { requiredResponses } from "../../coordinator/exchange/levels.ts";
+import { type Found, lookUp } from "../../coordinator/lookup.ts";
 import { checkTag } from "../../coordinator/tags.ts";
 import { MAX_DECISION_BYTES } from "../../paxos/transaction.ts";
 import { toClientEntry, toEntry, valueSizeOf } from "../../replica/replica.ts";
@@ -37,7 +36,7 @@ import {
   replicasFor,
   updateLevelOf,
   type UpdateOptions,
-  type UpdateTicket,
+  type UpdatePermit,
 } from "../update.ts";
 import {
   decisionTooLargeError,
@@ -88,11 +87,11 @@ export function checkTransaction(
 export async function transact(
   context: NodeContext,
   operations: readonly TransactionOperation[],
-  ticket: UpdateTicket,
+  permit: UpdatePermit,
   options: TransactionOptions,
 ): Promise<RunResult<TransactionResult[]>> {
   const { placement, map } = context;
-  const request = toRequest(operations, ticket, options);
+  const request = toRequest(operations, permit, options);
   const { keys } = request;
   const level = updateLevelOf(options.w);
   const acksOf = (key: string, acked = 0) => {
@@ -111,21 +110,22 @@ export async function transact(
   };
 
   if (operations.every(isReadOnly)) {
-    const replicas = replicasFor(context, ticket);
-    const records = await readTogether(replicas, ticket, keys, "value", checkSizes);
+    const replicas = replicasFor(context, permit);
+    const records = await readTogether(replicas, permit, keys, "value", checkSizes);
     if (records !== undefined) {
       const entries = records.map((record) => record && toEntry(record));
       return answerWith(evaluateSteps(request, statesOf(keys, entries, map.clock)).outcome);
     }
   }
 
-  const result = await submit(context, request, ticket, { ...options, level });
+  const result = await submit(context, request, permit, { ...options, level });
   if (reportsWrite(result) && level !== "quorum") {
     // A round commits only to majorities. Send the entries again, and wait for more replicas.
     const entries = keys.flatMap((key) => result.round.committed.get(key) ?? []);
-    await Promise.all(replicasFor(context, ticket, level).store(entries));
+    const replicas = replicasFor(context, permit, level);
+    await Promise.all(entries.map((entry) => replicas.store(entry)));
   }
-  const repeatCount = Number(result.status === "repeated" && ticket.attempt === undefined);
+  const repeatCount = Number(result.status === "repeated" && permit.attempt === undefined);
   const isContended = keys.some((key) => result.round.contendedKeys.has(key));
   return { ...answerWith(result.outcome, result.round.acked), isContended, repeatCount };
 }
@@ -134,17 +134,17 @@ export async function transact(
 export async function submit(
   context: NodeContext,
   request: TransactionRequest,
-  ticket: UpdateTicket,
+  permit: UpdatePermit,
   {
     level,
     maxValueBytes = MAX_TRANSACTION_BYTES,
   }: { level: ConsistencyLevel; maxValueBytes?: number },
 ): Promise<CommittedResult> {
   const { keys } = request;
-  const { signal } = ticket;
+  const { signal } = permit;
   if (keys.length * maxValueBytes > MAX_LOADED_BYTES) {
-    const replicas = new One(context, { level: "one", signal });
-    const found = await mapInChunks(keys, (chunk) => replicas.lookUp(chunk, "version"));
+    const findOne = (key: string) => lookUp(context, key, "version", { level: "one", signal });
+    const found = await mapInChunks(keys, (chunk) => chunk.map(findOne));
     checkSizes(found);
     checkNames(found);
   }
@@ -152,7 +152,7 @@ export async function submit(
   if (mustProbeReplicas(context, keys, level)) {
     await probeReplicas(context, keys, level, signal);
   }
-  const result = await ticket.updates.submit(request, signal, ticket.request);
+  const result = await permit.updates.submit(request, signal, permit.request);
   if (result.status === "applied") {
     context.events.emit("transactionCommit");
   }
@@ -183,16 +183,16 @@ function checkStep(operation: TransactionOperation, maxValueBytes: number | unde
 
 function toRequest(
   operations: readonly TransactionOperation[],
-  ticket: UpdateTicket,
+  permit: UpdatePermit,
   { idempotencyKey, maxValueBytes = Infinity }: TransactionOptions,
 ): TransactionRequest {
   const isRepeatable = idempotencyKey !== undefined && !operations.every(isReadOnly);
   const sizes = operations.map((each) => (each.op === "check" ? 0 : valueBytesOf(each)));
   return {
     keys: [...new Set(operations.map(({ key }) => key))],
-    steps: operations.map((operation) => ({ ...toStep(operation, maxValueBytes), guard: ticket })),
+    steps: operations.map((operation) => ({ ...toStep(operation, maxValueBytes), guard: permit })),
     inputBytes: sizes.reduce((sum, bytes) => sum + bytes, 0),
-    send: isRepeatable ? keyedSendOfAll(operations, idempotencyKey, ticket) : undefined,
+    send: isRepeatable ? keyedSendOfAll(operations, idempotencyKey, permit) : undefined,
   };
 }
 

@@ -12,7 +12,7 @@ import {
   type Vote,
 } from "@dnd/protocol";
 import { supersedes } from "@dnd/store/replica";
-import type { StrictReplicas } from "../../coordinator/replicas.ts";
+import type { StrictReplicas } from "../../coordinator/strict_replicas.ts";
 import { highestStamp } from "../../paxos/ballots.ts";
 import { findCurrentState, hasOpenProposal } from "../../paxos/current_state.ts";
 import { mayPrepare } from "../../paxos/proposer.ts";
@@ -205,7 +205,7 @@ export class TwoPhaseCommit {
 
     // 5. Commit, and 6. resolve the intents.
     const acks = await mapInChunks(entriesOf(decision), (chunk) =>
-      this.#ignoringIntents.store(chunk),
+      chunk.map((entry) => this.#ignoringIntents.store(entry)),
     );
     this.#resolveIntents(record, prepared, decision);
     shrinker.shrinkRecord({ record, ballot, receipts: receiptsOf(decision) }, encoded.length);

@@ -22,7 +22,7 @@ import { ALL_PARTITIONS, PartitionSet } from "../../placement/partition_set.ts";
 import { countLocal, type KeyCount } from "../../replica/count_page.ts";
 import { bucketsIn } from "../../replica/version_pages.ts";
 import { MAX_BUCKETS_PER_PAGE, publicReason } from "../../rpc/transport.ts";
-import { type Consistency, needsQuorum } from "../policy/levels.ts";
+import { type Consistency, needsQuorum } from "../exchange/levels.ts";
 import { cover, type Coverage, type MemberPage, type PageSource } from "./cover.ts";
 
 const PARTITIONS_PER_CHUNK = MAX_BUCKETS_PER_PAGE / BUCKETS_PER_PARTITION;

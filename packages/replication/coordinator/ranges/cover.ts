@@ -10,15 +10,19 @@
 // Every member is asked for all the partitions, because a page that omits one counts as out of sync
 // for it. Asking for fewer would wrongly shrink the quorum.
 import { DndError } from "@dnd/api";
-import { performance } from "@dnd/async";
+import { deliver, performance } from "@dnd/async";
 import { type NodeContext, replicaOf } from "../../context.ts";
 import { displayName, type Peer } from "../../peer.ts";
 import { gatherResponses } from "../../peers/gather_responses.ts";
 import { ALL_PARTITIONS, type PartitionSet } from "../../placement/partition_set.ts";
-import { type Consistency, majorityOf, needsQuorum, requiredResponses } from "../policy/levels.ts";
-import { hasHeardAllAvailable } from "../policy/prefer_quorum.ts";
-import { QuorumCall } from "../policy/quorum_call.ts";
-import { isQuorum } from "../policy/tally.ts";
+import {
+  type Consistency,
+  majorityOf,
+  needsQuorum,
+  requiredResponses,
+} from "../exchange/levels.ts";
+import { exchange } from "../exchange/exchange.ts";
+import { isQuorum } from "../exchange/tally.ts";
 
 /** How long the coordinator waits for the members that it has chosen before it also asks others. */
 const HEDGE_DELAY_MS = 250;
@@ -282,17 +286,20 @@ class Cover<P extends Page> {
   }
 
   async #awaitQuorum(partition: number): Promise<AwaitedPages<P>> {
-    const { level, signal } = this.#consistency;
-    const compromise = level === "prefer-quorum" ? hasHeardAllAvailable : undefined;
-    const result = await new QuorumCall(this.#context, signal, compromise).add({
+    const responseOf = async (id: string) => {
+      const known = this.#pagesOf(partition).find(({ memberId }) => memberId === id);
+      const page = known ?? (await this.#ask(id));
+      return { page, isInSync: page.covered.has(partition) };
+    };
+    type Response = Awaited<ReturnType<typeof responseOf>>;
+    const result = await exchange<Response>(this.#context, this.#consistency, {
       kind: "page",
       partition,
       required: this.#requiredFor(partition),
-      send: async (_replica, id) => {
-        const known = this.#pagesOf(partition).find(({ memberId }) => memberId === id);
-        const page = known ?? (await this.#ask(id));
-        return { page, isInSync: page.covered.has(partition) };
-      },
+      send: (_replica, to, id) => deliver(responseOf(id), to),
+      isHedged: false,
+      alsoAwaits: undefined,
+      awaitsIntentOn: undefined,
     });
     if (!result.isAccepted) {
       const reason = `no quorum for partition ${partition} (${result.shortfall})`;

@@ -1,9 +1,10 @@
 import { isLive } from "@dnd/store/replica";
 import type { NodeContext } from "../../context.ts";
 import type { ReadDetail } from "../../replica/replica.ts";
-import { replicasAt } from "../policy/choose.ts";
-import type { Consistency } from "../policy/levels.ts";
-import type { Found } from "../replicas.ts";
+import type { Consistency } from "../exchange/levels.ts";
+import { KeyRead } from "../key_read.ts";
+import { findRecord, type Found } from "../lookup.ts";
+import { repair } from "../read.ts";
 
 /**
  * Decides a key on which the pages of a list or a scan disagree. It has no record if it is
@@ -20,9 +21,10 @@ export async function readDisputed(
   { detail, repairsDeletes }: { detail: ReadDetail; repairsDeletes?: boolean | undefined },
 ): Promise<Pick<Found, "record" | "isDegraded">> {
   const isAbsent = ({ record }: Found) => !isLive(record, context.map.clock.now());
-  let found = await (replicasAt(context, consistency).lookUp([key], detail)[0] as Promise<Found>);
-  if (repairsDeletes === true && found.repair !== undefined && isAbsent(found)) {
-    found = await found.repair("as-a-write");
+  const keyRead = new KeyRead(context, key, detail, consistency);
+  let found = await findRecord(context, keyRead);
+  if (repairsDeletes === true && isAbsent(found)) {
+    found = await repair(context, keyRead, found, "as-a-write");
   }
   return { record: isAbsent(found) ? undefined : found.record, isDegraded: found.isDegraded };
 }

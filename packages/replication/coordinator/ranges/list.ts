@@ -25,7 +25,7 @@ import {
 } from "../../replica/list_page.ts";
 import { toClientEntry, toEntry, valueSizeOf } from "../../replica/replica.ts";
 import { MAX_MESSAGE_BYTES } from "../../rpc/transport.ts";
-import type { Consistency } from "../policy/levels.ts";
+import type { Consistency } from "../exchange/levels.ts";
 import { cover, type Coverage } from "./cover.ts";
 import { readDisputed } from "./disputed.ts";
 

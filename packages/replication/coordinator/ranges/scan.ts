@@ -21,7 +21,7 @@ import {
   scanLocal,
   type ScanRequest,
 } from "../../replica/scan_page.ts";
-import type { Consistency } from "../policy/levels.ts";
+import type { Consistency } from "../exchange/levels.ts";
 import { cover } from "./cover.ts";
 import { readDisputed } from "./disputed.ts";
 

@@ -16,8 +16,8 @@ export const PROGRESS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "transactions: a coordinator leaves the record's tombstone to the sweep": {
     file: "replication/atomic/transaction/settler.ts",
-    original: "() => Promise.all(replicas.store([tombstone])),",
-    replacement: "",
+    original: "() => replicas.store(tombstone)",
+    replacement: "() => undefined",
     caughtBy: "transaction-clean-end",
   },
   "transactions: the rest of a shared round joins the next one if a key fails": {

@@ -11,16 +11,16 @@ export const PROTOCOL_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "transactions: a local read reports no intent": {
     file: "replication/replica/local_replica.ts",
-    original: "return { pending, record:",
-    replacement: "return { record:",
+    original: "intents.mayHave(key) ? undefined : map.reader.peek(key, formOf(detail))",
+    replacement: "map.reader.peek(key, formOf(detail))",
     caughtBy: "transaction-local-read",
   },
   "transactions: a local read looks for an intent before the entry": {
     file: "replication/replica/local_replica.ts",
     original:
-      "const record = cached === undefined ? await map.reader.read(key, form, signal) : cached.record; const pending = intents.mayHave(key)",
+      "const record = await map.reader.read(key, form, signal); const pending = intents.mayHave(key)",
     replacement:
-      "const hasIntent = intents.mayHave(key); const record = cached === undefined ? await map.reader.read(key, form, signal) : cached.record; const pending = hasIntent",
+      "const hasIntent = intents.mayHave(key); const record = await map.reader.read(key, form, signal); const pending = hasIntent",
     caughtBy: "transaction-intent-during-local-read",
   },
   "transactions: a remote read looks for an intent before the entry": {
@@ -75,13 +75,13 @@ export const PROTOCOL_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "transaction-local-read-repair",
   },
   "transactions: a read does not wait for a pending key": {
-    file: "replication/coordinator/policy/quorum.ts",
-    original: "keyRead.isForWrite",
+    file: "replication/coordinator/lookup.ts",
+    original: "keyRead.isForWrite || consistency.ignoresIntents === true",
     replacement: "true",
     caughtBy: "transaction-remote-read",
   },
   "transactions: a write does not wait for a pending key": {
-    file: "replication/coordinator/policy/pending.ts",
+    file: "replication/coordinator/exchange/pending.ts",
     original: "return reachedQuorum &&",
     replacement: 'return responses.some((each) => "record" in each) && reachedQuorum &&',
     caughtBy: "transaction-write-after-intent",
@@ -100,12 +100,12 @@ export const PROTOCOL_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "transactions: a vote misses an intent that arrives meanwhile": {
     file: "replication/replica/acceptor.ts",
-    original: "intentBallots.get(message.key)",
+    original: "intents[intentKeys.indexOf(message.key)]?.version",
     replacement: "undefined",
     caughtBy: "transaction-intent-during-vote",
   },
   "transactions: a pending key is answered although its transaction cannot end": {
-    file: "replication/coordinator/policy/pending.ts",
+    file: "replication/coordinator/exchange/pending.ts",
     original: "return { ...result, reachedQuorum: false, isAccepted, shortfall };",
     replacement: "return result;",
     caughtBy: "transaction-full-after-decision",

@@ -29,13 +29,13 @@ export const SETTLING_MUTANTS: Readonly<Record<string, Mutant>> = {
   "transactions: a settler commits the tombstone first": {
     file: "replication/atomic/transaction/settler.ts",
     original: "if (!hasEnded) {",
-    replacement: "await replicas.store([tombstoneFor(record, ballot)])[0]; if (!hasEnded) {",
+    replacement: "await replicas.store(tombstoneFor(record, ballot)); if (!hasEnded) {",
     caughtBy: "transaction-slow-settler",
   },
   "transactions: an abort leaves no tombstone": {
     file: "replication/atomic/transaction/settler.ts",
-    original: "await replicas.store([tombstoneFor(record, ballot)])[0];",
-    replacement: "if (decision) await replicas.store([tombstoneFor(record, ballot)])[0];",
+    original: "await replicas.store(tombstoneFor(record, ballot));",
+    replacement: "if (decision) await replicas.store(tombstoneFor(record, ballot));",
     caughtBy: "transaction-aborted-decision-returns",
   },
   "transactions: a settler ignores the record's tombstone": {
@@ -46,7 +46,7 @@ export const SETTLING_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "transactions: an expired decision is stored": {
     file: "replication/replica/acceptor.ts",
-    original: "isTooOld(ballot, clock.earliest())",
+    original: "isTooOld(ballot, arrivedAt)",
     replacement: "false",
     caughtBy: "transaction-decision-after-purge",
   },
@@ -123,8 +123,8 @@ export const SETTLING_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "transaction-full-before-decision",
   },
   "transactions: the default level fails if an intent cannot be settled": {
-    file: "replication/coordinator/policy/pending.ts",
-    original: "call.compromise !== undefined && isUnavailable",
+    file: "replication/coordinator/exchange/pending.ts",
+    original: 'level === "prefer-quorum" && isUnavailable',
     replacement: "false",
     caughtBy: "transaction-record-out-of-reach",
   },

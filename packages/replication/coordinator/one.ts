@@ -1,19 +1,19 @@
-// The policy of the level `one`. A lookup asks one in-sync replica, the local one if possible,
-// which may have missed any number of writes. A write goes to every live replica, and returns once
-// one disk has it. If no replica is reachable, a fallback stores it (fallbacks.ts).
+// The level `one`, which needs no quorum and therefore no exchange.
+//
+// A lookup asks one in-sync replica, the local one if possible, which may have missed any number of
+// writes. A write goes to every live replica, and returns once one disk has it. If no replica is
+// reachable, a fallback stores it (fallbacks.ts).
 import { DndError } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
-import type { NodeContext } from "../../context.ts";
-import type { Peer } from "../../peer.ts";
-import { gatherResponses } from "../../peers/gather_responses.ts";
-import type { ReadResponse } from "../../replica/replica.ts";
-import { isDiskError } from "../../replica/write.ts";
-import type { Acks, Found, LookupDetail, Replicas } from "../replicas.ts";
+import type { NodeContext } from "../context.ts";
+import type { Peer } from "../peer.ts";
+import { gatherResponses } from "../peers/gather_responses.ts";
+import type { ReadResponse } from "../replica/replica.ts";
+import { isDiskError } from "../replica/write.ts";
+import { HEDGE_DELAY_MS } from "./exchange/exchange.ts";
 import { withUnknownOutcome, writeToFallbacks } from "./fallbacks.ts";
-import { HEDGE_DELAY_MS, KeyRead } from "./key_read.ts";
-import type { Consistency } from "./levels.ts";
-import { type Answers, findRecord, findVersion } from "./lookup.ts";
+import type { KeyRead } from "./key_read.ts";
 
 /**
  * While the local disk is stalled, the coordinator asks other replicas after this shorter delay.
@@ -21,61 +21,29 @@ import { type Answers, findRecord, findVersion } from "./lookup.ts";
  */
 const STALLED_HEDGE_DELAY_MS = 10;
 
-export class One implements Replicas {
-  readonly #context: NodeContext;
-  readonly #consistency: Consistency;
-
-  constructor(context: NodeContext, consistency: Consistency) {
-    this.#context = context;
-    this.#consistency = consistency;
-  }
-
-  lookUp(keys: readonly string[], detail: LookupDetail): Promise<Found>[] {
-    const context = this.#context;
-    return keys.map((key) => {
-      const keyRead = new KeyRead(context, key, detail, this.#consistency);
-      const find = keyRead.isForWrite ? findVersion : findRecord;
-      return find(context, keyRead, () => askOne(context, keyRead));
-    });
-  }
-
-  store(entries: readonly Entry[]): Promise<Acks>[] {
-    return entries.map(async (entry) => {
-      const acked = await writeToOne(this.#context, entry, this.#consistency.signal);
-      const replicas = this.#context.placement.preferenceList(partitionOf(entry.key)).length;
-      return { acked, required: 1, replicas, isDegraded: false };
-    });
-  }
-}
-
 /** Looks a key up in the cache, or else on the local disk, or else on the other replicas. */
-async function askOne(context: NodeContext, keyRead: KeyRead): Promise<Answers> {
+export async function askOne(context: NodeContext, keyRead: KeyRead): Promise<ReadResponse[]> {
   const { map, placement, localReplica } = context;
-  const { key, detail, partition, signal } = keyRead;
-  const from = (responses: ReadResponse[]) => ({
-    responses,
-    isFromQuorum: false,
-    isDegraded: false,
-  });
+  const { key, detail, partition } = keyRead;
 
   if (placement.states.isInSync(partition)) {
     const cached = map.reader.peek(key, detail === "header" ? "header" : "entry");
     if (cached !== undefined) {
-      return from([{ record: cached.record, memberId: placement.self.id, isInSync: true }]);
+      return [{ record: cached.record, isInSync: true, memberId: placement.self.id }];
     }
 
     const hedgeDelayMs = map.writer.isStalled ? STALLED_HEDGE_DELAY_MS : HEDGE_DELAY_MS;
-    const local = await resultWithin(keyRead.ask(localReplica, { signal }), hedgeDelayMs);
+    const local = await resultWithin(keyRead.from(localReplica), hedgeDelayMs);
     if (local?.isInSync === true) {
-      return from([local]);
+      return [local];
     }
   }
-  return from(await askPeers(context, keyRead));
+  return await askPeers(context, keyRead);
 }
 
 /** Asks the preferred replica. If that is slow or out of sync, asks the others as well. */
 async function askPeers(
-  { placement, rpc, priority }: NodeContext,
+  { placement, rpc }: NodeContext,
   keyRead: KeyRead,
 ): Promise<ReadResponse[]> {
   const { signal } = keyRead;
@@ -86,8 +54,8 @@ async function askPeers(
   }
 
   let isDecided = false;
-  const isNeeded = () => !isDecided;
-  const ask = async (peer: Peer) => await keyRead.ask(rpc.to(peer), { signal, isNeeded, priority });
+  const isNeeded = () => !isDecided && !signal.aborted;
+  const ask = (peer: Peer) => keyRead.from(rpc.to(peer), isNeeded);
   const first = ask(preferred);
   const prompt = await resultWithin(first, HEDGE_DELAY_MS);
   if (prompt?.isInSync === true) {
@@ -109,7 +77,7 @@ async function askPeers(
  *
  * @returns how many replicas are known to have it: 1, or 0 if only a fallback does
  */
-async function writeToOne(
+export async function writeToOne(
   context: NodeContext,
   entry: Entry,
   signal: AbortSignal,

@@ -1,23 +1,28 @@
-// Which replicas a quorum call has lost, and how it names them in its error.
+// Which replicas an exchange has lost, and how it names them in its error.
 import type { NodeContext } from "../../context.ts";
 import { displayName } from "../../peer.ts";
 import type { ReplicaResponse } from "../../replica/replica.ts";
 import { isOverload, isRpcError } from "../../rpc/transport.ts";
 
-/** What has become of the request on each replica, by member id. */
-export interface Outcomes {
-  responses: Map<string, ReplicaResponse>;
+/** An exchange that is waiting for its replicas. Members are named by their ids. */
+export interface Wait {
+  /** A `query` reads or votes on one key, a `write` stores one, and a `page` lists many. */
+  readonly kind: "query" | "write" | "page";
+  readonly partition: number;
+  readonly registered: readonly string[];
+  readonly waitedMs: number;
+  responseOf(id: string): ReplicaResponse | undefined;
   /** The error of the latest attempt, if that has failed. */
-  errors: Map<string, Error>;
+  errorOf(id: string): Error | undefined;
 }
 
 /**
  * Whether it is pointless to wait for a replica, because it is unreachable or its storage has
  * failed. One that is overloaded, bootstrapping or draining has not failed: a retry may succeed.
  */
-export function hasFailed(context: NodeContext, id: string, outcomes: Outcomes): boolean {
+export function hasFailed(context: NodeContext, id: string, wait: Wait): boolean {
   const { placement, rpc } = context;
-  if (outcomes.responses.get(id)?.isInSync === true) {
+  if (wait.responseOf(id)?.isInSync === true) {
     return false;
   }
 
@@ -26,7 +31,7 @@ export function hasFailed(context: NodeContext, id: string, outcomes: Outcomes):
     return true;
   }
 
-  const error = outcomes.errors.get(id);
+  const error = wait.errorOf(id);
   return error !== undefined && isStorageFailure(context, id, error);
 }
 
@@ -39,9 +44,9 @@ export function isStorageFailure({ placement }: NodeContext, id: string, error: 
 }
 
 export function describeShortfall(
-  { context: { placement, rpc }, signal }: { context: NodeContext; signal: AbortSignal },
-  partition: number,
-  outcomes: Outcomes,
+  { placement, rpc }: NodeContext,
+  wait: Wait,
+  signal: AbortSignal,
 ): string {
   const describe = (id: string) => {
     const peer = placement.findPeer(id);
@@ -54,12 +59,11 @@ export function describeShortfall(
     // busy, or receiving a large value.
     const needsTime = signal.aborted && peer !== undefined && rpc.to(peer).isResponsive;
     const pending = needsTime ? "no response yet, so use a longer timeout" : "no response";
-    const status = outcomes.responses.has(id) ? "not in sync" : pending;
-    return `${name}: ${peer?.isAlive === false ? "down" : (outcomes.errors.get(id)?.message ?? status)}`;
+    const status = wait.responseOf(id) === undefined ? pending : "not in sync";
+    return `${name}: ${peer?.isAlive === false ? "down" : (wait.errorOf(id)?.message ?? status)}`;
   };
 
-  const registered = placement.routingTable.replicasOf(partition);
-  const candidates = new Set([...registered, ...placement.preferenceList(partition)]);
-  const missing = [...candidates].filter((id) => outcomes.responses.get(id)?.isInSync !== true);
+  const candidates = new Set([...wait.registered, ...placement.preferenceList(wait.partition)]);
+  const missing = [...candidates].filter((id) => wait.responseOf(id)?.isInSync !== true);
   return missing.map(describe).join("; ");
 }

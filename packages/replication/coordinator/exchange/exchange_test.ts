@@ -1,11 +1,33 @@
 import type { ConsistencyLevel } from "@dnd/api";
+import { deliver } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
 import { blackhole, briefly, patiently, StaticCluster, type TestNode } from "../../_test_utils.ts";
 import { requiredResponses } from "./levels.ts";
-import { QuorumCall } from "./quorum_call.ts";
+import { exchange } from "./exchange.ts";
 
 const partition = partitionOf("k");
+
+/** Waits for a strict quorum of two. */
+function quorumOf<T extends { isInSync: boolean }>(
+  node: TestNode,
+  respond: (memberId: string) => Promise<T>,
+  { kind = "query" as "query" | "write", isHedged = false, signal = patiently().signal } = {},
+) {
+  return exchange<T>(
+    node,
+    { level: "quorum", signal },
+    {
+      kind,
+      partition,
+      required: 2,
+      send: (_replica, to, id) => deliver(respond(id), to),
+      isHedged,
+      alsoAwaits: undefined,
+      awaitsIntentOn: undefined,
+    },
+  );
+}
 
 describe("Quorums", () => {
   let cluster: StaticCluster;
@@ -33,16 +55,8 @@ describe("Quorums", () => {
     async function contactedPeers(respond: (position: number) => Promise<boolean>) {
       const { outsider } = cluster.rolesFor("k");
       const contacted: string[] = [];
-      const { reachedQuorum } = await new QuorumCall(outsider, patiently().signal).add({
-        kind: "query",
-        partition,
-        required: 2,
-        isHedged: true,
-        send: async (_replica, id) => ({
-          entry: undefined,
-          isInSync: await respond(contacted.push(id)),
-        }),
-      });
+      const answer = async (id: string) => ({ isInSync: await respond(contacted.push(id)) });
+      const { reachedQuorum } = await quorumOf(outsider, answer, { isHedged: true });
       expect(reachedQuorum).to.equal(true);
       return contacted;
     }
@@ -69,13 +83,9 @@ describe("Quorums", () => {
     async function responsesOf(kind: "query" | "write"): Promise<string[]> {
       const { first, third } = cluster.rolesFor("k");
       let asked = "before";
-      const result = new QuorumCall(third, patiently().signal).add({
-        kind,
-        partition,
-        required: 2,
-        send: (_replica, id) =>
-          id === third.id ? blackhole() : Promise.resolve({ asked, isInSync: id === first.id }),
-      });
+      const answer = (id: string) =>
+        id === third.id ? blackhole() : Promise.resolve({ asked, isInSync: id === first.id });
+      const result = quorumOf(third, answer, { kind });
       third.placement.transition("release", [partition]);
       asked = "after";
       return (await result).responses.map((response) => response.asked);
@@ -90,19 +100,14 @@ describe("Quorums", () => {
     });
   });
 
-  describe("QuorumCall", () => {
+  describe("an exchange", () => {
     /** Runs a quorum of two from a node that is not a replica. */
     async function reachesQuorum(
       respond: (peerId: string) => boolean,
       { signal }: { signal: AbortSignal },
     ): Promise<boolean> {
-      const { reachedQuorum } = await new QuorumCall(cluster.rolesFor("k").outsider, signal).add({
-        kind: "query",
-        partition,
-        required: 2,
-        send: async (_replica, id) => ({ entry: undefined, isInSync: respond(id) }),
-      });
-      return reachedQuorum;
+      const answer = async (id: string) => ({ isInSync: respond(id) });
+      return (await quorumOf(cluster.rolesFor("k").outsider, answer, { signal })).reachedQuorum;
     }
 
     const onlyFrom = (nodes: TestNode[]) => (peerId: string) => {

@@ -1,4 +1,4 @@
-// Counting a quorum, as a pure function of the responses so far. quorum_call.ts collects them.
+// Counting a quorum, as a pure function of the responses so far. exchange.ts collects them.
 import type { ReplicaResponse } from "../../replica/replica.ts";
 
 /** What is known of one request to the replicas of a partition. Members are named by their ids. */
@@ -7,38 +7,37 @@ export interface Tally {
   registered: readonly string[];
   /** The members that the partition is assigned to. Each counts once it has bootstrapped. */
   assigned: readonly string[];
-  responses: ReadonlyMap<string, ReplicaResponse>;
-  /** The members for which it is pointless to wait. */
-  failed: readonly string[];
+  /** How many replicas must respond. */
+  required: number;
   /**
    * Whether the request concerns one key, so that `isQuorumOfAll` applies. It does not apply to a
    * page, because a replica lists no keys of a partition for which it is out of sync.
    */
   isForOneKey: boolean;
+  responseOf(id: string): ReplicaResponse | undefined;
 }
 
-/** A quorum is `lost` if it cannot form even when every member that has not failed responds. */
-export function countQuorum(
-  { registered, assigned, responses, failed, isForOneKey }: Tally,
-  required: number,
-): "won" | "lost" | "pending" {
-  if (
-    isQuorum(countReplicas(responses, registered), required) ||
-    (isForOneKey && isQuorumOfAll(responses, registered, required))
-  ) {
-    return "won";
-  }
+export function hasQuorum(tally: Tally): boolean {
+  return (
+    isQuorum(countReplicas(tally), tally.required) || (tally.isForOneKey && isQuorumOfAll(tally))
+  );
+}
+
+/** Whether a quorum cannot form, even if every member that has not failed responds. */
+export function isQuorumLost(tally: Tally, hasFailed: (id: string) => boolean): boolean {
+  const { registered, assigned, required } = tally;
+  const members = [...new Set([...registered, ...assigned])];
+  const failed = members.filter(hasFailed);
   if (failed.length === 0) {
-    return "pending";
+    return false;
   }
 
   // Give up if half of the replicas that may be in sync have failed. Waiting for a new replica
   // would not help, because its bootstrap has to sync with a majority of the same replicas.
-  const possiblyInSync = registered.filter((id) => responses.get(id)?.isInSync !== false);
+  const possiblyInSync = registered.filter((id) => tally.responseOf(id)?.isInSync !== false);
   const lost = possiblyInSync.filter((id) => failed.includes(id));
   const isMajorityLost = lost.length > 0 && lost.length >= possiblyInSync.length / 2;
-  const remainingCount = new Set([...registered, ...assigned]).size - failed.length;
-  return isMajorityLost || remainingCount < required ? "lost" : "pending";
+  return isMajorityLost || members.length - failed.length < required;
 }
 
 export interface ReplicaCounts {
@@ -49,13 +48,10 @@ export interface ReplicaCounts {
 }
 
 /** Counts a partition's replicas. Ignores a response from a member that has since released it. */
-export function countReplicas(
-  responses: ReadonlyMap<string, ReplicaResponse>,
-  replicaIds: readonly string[],
-): ReplicaCounts {
+export function countReplicas(tally: Pick<Tally, "registered" | "responseOf">): ReplicaCounts {
   const counts = { inSync: 0, possiblyInSync: 0 };
-  for (const id of replicaIds) {
-    const isInSync = responses.get(id)?.isInSync;
+  for (const id of tally.registered) {
+    const isInSync = tally.responseOf(id)?.isInSync;
     counts.inSync += Number(isInSync === true);
     counts.possiblyInSync += Number(isInSync !== false);
   }
@@ -75,14 +71,11 @@ export function isQuorum({ inSync, possiblyInSync }: ReplicaCounts, required: nu
  * All replicas together intersect every other quorum, and a write is on as many disks as usual. One
  * of them must be in sync, or none may have the earlier writes.
  */
-function isQuorumOfAll(
-  responses: ReadonlyMap<string, ReplicaResponse>,
-  replicaIds: readonly string[],
-  required: number,
-): boolean {
+function isQuorumOfAll(tally: Tally): boolean {
+  const { registered, required } = tally;
   return (
-    replicaIds.length >= required &&
-    replicaIds.every((id) => responses.has(id)) &&
-    replicaIds.some((id) => responses.get(id)?.isInSync === true)
+    registered.length >= required &&
+    registered.every((id) => tally.responseOf(id) !== undefined) &&
+    registered.some((id) => tally.responseOf(id)?.isInSync === true)
   );
 }

@@ -6,9 +6,68 @@
 import { performance } from "@dnd/async";
 import type { NodeContext } from "../../context.ts";
 import { type Link, OUTAGE_CONFIRMATION_MS } from "../../link/link.ts";
+import type { PlacementMember } from "../../peer.ts";
+import { isOverload } from "../../rpc/transport.ts";
+import { isStorageFailure, type Wait } from "./failures.ts";
 
 /** How long a peer may be silent if it seems to have paused, or has only just joined. */
 const MAX_PEER_PAUSE_MS = 3_000;
+
+/** Whether a replica that has not responded may still do so. */
+export function isAvailable(context: NodeContext, id: string, wait: Wait): boolean {
+  const { kind, waitedMs } = wait;
+  if (isOutOfReach(context, id)) {
+    return false;
+  }
+  // Giving up on a stalled disk must lead to an answer. Otherwise, as on a standalone node, the
+  // request would fail where a strict quorum waits and succeeds.
+  const isWrite = kind === "write";
+  if (isDiskStalled(context, id, { isWrite, waitedMs }) && hasAlternative(context, wait)) {
+    return false;
+  }
+
+  const error = wait.errorOf(id);
+  if (error === undefined || isOverload(error)) {
+    return true;
+  }
+  // Any other refusal may pass, as when a partition is draining or a connection was reset.
+  const mayPass =
+    waitedMs <= OUTAGE_CONFIRMATION_MS || context.pauses.isReconnecting || hasNewMember(context);
+  return mayPass && !isStorageFailure(context, id, error);
+}
+
+/** Whether a request could be answered without the replicas that have yet to respond. */
+function hasAlternative(context: NodeContext, wait: Wait): boolean {
+  const { map, placement, reports } = context;
+  const { kind, partition, registered } = wait;
+  const hasAnswered = (id: string) => {
+    const response = wait.responseOf(id);
+    return response !== undefined && (response.isInSync || kind === "write");
+  };
+  const isWritableFallback = ({ id }: PlacementMember) =>
+    !registered.includes(id) &&
+    (id === placement.self.id ? !map.writer.isStalled : reports.get(id)?.isWritable !== false);
+  return (
+    registered.some(hasAnswered) ||
+    (kind !== "page" && rankFallbacks(context, partition).some(isWritableFallback))
+  );
+}
+
+/**
+ * Returns this node and the reachable peers that are no replicas, in the order of the partition's
+ * ranking, where other coordinators will look. If the replicas are alive but silent, this node's
+ * own network is the likely cause, so it comes first.
+ */
+export function rankFallbacks(context: NodeContext, partition: number): PlacementMember[] {
+  const { placement, rpc } = context;
+  const replicas = placement.liveReplicas(partition);
+  const ranking = placement
+    .rankLiveMembers(partition)
+    .filter(({ id }) => !replicas.some((peer) => peer.id === id) && !isOutOfReach(context, id));
+
+  const isIsolated = replicas.length > 0 && rpc.areAllUnresponsive(replicas);
+  return isIsolated ? [...new Set([placement.self, ...ranking])] : ranking;
+}
 
 /** Whether a member is down, has not been discovered, or has stopped answering. */
 export function isOutOfReach(context: NodeContext, memberId: string): boolean {
@@ -35,7 +94,7 @@ export function isOutOfReach(context: NodeContext, memberId: string): boolean {
 }
 
 /** Whether a member is so new that its registration may have arrived before gossip has found it. */
-export function hasNewMember({ placement }: NodeContext): boolean {
+function hasNewMember({ placement }: NodeContext): boolean {
   return performance.now() - placement.routingTable.memberAddedAt < MAX_PEER_PAUSE_MS;
 }
 

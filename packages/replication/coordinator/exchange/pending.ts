@@ -6,29 +6,42 @@ import type { NodeContext } from "../../context.ts";
 import { gatherResponses } from "../../peers/gather_responses.ts";
 import type { ReplicaResponse } from "../../replica/replica.ts";
 import { isOutOfReach } from "./availability.ts";
-import { majorityOf } from "./levels.ts";
-import type { QuorumCall, QuorumResult } from "./quorum_call.ts";
+import { type Consistency, majorityOf } from "./levels.ts";
+import type { Outcome } from "./outcome.ts";
 
-export function isAnyPending({ reachedQuorum, responses }: QuorumResult): boolean {
+export function isAnyPending({ reachedQuorum, responses }: Outcome): boolean {
   return reachedQuorum && responses.some(({ pending }) => pending !== undefined);
 }
 
 /**
  * Waits for the transactions that a quorum has met. If one cannot be settled, the result counts as
- * no quorum, which a call with a compromise accepts as degraded.
+ * no quorum, which the default level accepts as degraded.
  */
-export async function awaitPending<T extends ReplicaResponse>(
-  call: QuorumCall,
-  result: QuorumResult<T>,
-): Promise<QuorumResult<T>> {
+export function awaitPending<T extends ReplicaResponse>(
+  context: NodeContext,
+  consistency: Consistency,
+  key: string,
+  outcome: Outcome<T>,
+): Promise<Outcome<T>> {
+  const ended = awaitAll(context, consistency, outcome);
+  consistency.trace?.recordIntentWait?.(key, ended);
+  return ended;
+}
+
+async function awaitAll<T extends ReplicaResponse>(
+  context: NodeContext,
+  consistency: Consistency,
+  result: Outcome<T>,
+): Promise<Outcome<T>> {
+  const { level, signal } = consistency;
   try {
     const intents = result.responses.flatMap(({ pending }) => pending ?? []);
-    await Promise.all(intents.map((intent) => awaitEnd(call, intent)));
+    await Promise.all(intents.map((intent) => awaitEnd(context, consistency, intent)));
     return result;
   } catch (error) {
     // Do not pass the error on, because it may name another key of the transaction.
     const isUnavailable = hasCode(error, "quorum-unavailable", "storage-full");
-    const isAccepted = call.compromise !== undefined && isUnavailable && !call.signal.aborted;
+    const isAccepted = level === "prefer-quorum" && isUnavailable && !signal.aborted;
     const shortfall = `a transaction has locked the key, and ${describeDelay(error)}`;
     return { ...result, reachedQuorum: false, isAccepted, shortfall };
   }
@@ -44,11 +57,12 @@ function describeDelay(error: unknown): string {
 }
 
 async function awaitEnd(
-  { context, signal, compromise }: QuorumCall,
+  context: NodeContext,
+  { level, signal }: Consistency,
   intent: Intent,
 ): Promise<void> {
   const ended = context.settler.awaitEnd(intent, signal);
-  if (compromise !== undefined) {
+  if (level === "prefer-quorum") {
     // The settler's strict quorums wait longer for silent replicas than this level may.
     const shouldGiveUp = () => isRecordOutOfReach(context, intent);
     const settled = await gatherResponses([Promise.allSettled([ended])], { shouldGiveUp });

@@ -1,11 +1,11 @@
 import { mock } from "node:test";
 import { performance } from "@dnd/async";
 import { expect } from "chai";
-import { patiently, StaticCluster, WITHOUT_CACHE } from "../../_test_utils.ts";
-import { HEDGE_DELAY_MS } from "./key_read.ts";
-import { One } from "./one.ts";
+import { patiently, StaticCluster, WITHOUT_CACHE } from "../_test_utils.ts";
+import { HEDGE_DELAY_MS } from "./exchange/exchange.ts";
+import { lookUp } from "./lookup.ts";
 
-describe("One", () => {
+describe("The level one", () => {
   afterEach(() => mock.reset());
 
   it("turns to a peer sooner than usual if the local disk is known to be stalled", async () => {
@@ -15,7 +15,7 @@ describe("One", () => {
     mock.method(node.localReplica, "read", () => new Promise(() => {}));
 
     const startedAt = performance.now();
-    await new One(node, { level: "one", signal: patiently().signal }).lookUp(["key"], "value")[0];
+    await lookUp(node, "key", "value", { level: "one", signal: patiently().signal });
 
     expect(performance.now() - startedAt).to.be.below(HEDGE_DELAY_MS);
   });

@@ -14,11 +14,11 @@ import {
   textOf,
   until,
   gateOf,
-} from "../../_test_utils.ts";
-import { ClientRequest } from "../../gate/client_request.ts";
-import { RequestCoordinator } from "../../request_coordinator.ts";
-import type { Operation } from "../operation.ts";
-import type { StartupBarrier } from "../../gate/startup_barrier.ts";
+} from "../_test_utils.ts";
+import { ClientRequest } from "../gate/client_request.ts";
+import { RequestCoordinator } from "../request_coordinator.ts";
+import type { Operation } from "./operation.ts";
+import type { StartupBarrier } from "../gate/startup_barrier.ts";
 
 const KEY = "k";
 const GET = { op: "get", key: KEY } as const;

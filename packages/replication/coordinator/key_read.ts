@@ -11,13 +11,14 @@
 // If the fetch fails, the read starts again, and that replica's header no longer counts without its
 // value. The replica may be the only one with that version, and be unable to read it.
 import { DndError } from "@dnd/api";
-import { resultWithin } from "@dnd/async";
+import { ask, deliver, type Recipient, resultWithin } from "@dnd/async";
 import { type Entry, type EntryHeader, partitionOf } from "@dnd/protocol";
 import { hasValue, supersedes } from "@dnd/store/replica";
-import { type NodeContext, type Replica, replicaOf } from "../../context.ts";
-import { gatherResponses } from "../../peers/gather_responses.ts";
-import type { ReplicaReadOptions } from "../../peers/read_queue.ts";
-import { unreadableError } from "../../replica/read.ts";
+import { type NodeContext, type Replica, replicaOf } from "../context.ts";
+import { gatherResponses } from "../peers/gather_responses.ts";
+import type { ReplicaReadOptions } from "../peers/read_queue.ts";
+import { LocalReplica } from "../replica/local_replica.ts";
+import { unreadableError } from "../replica/read.ts";
 import {
   type FoundRecord,
   type KeyRecord,
@@ -25,12 +26,14 @@ import {
   type ReadDetail,
   type ReadResponse,
   toEntry,
-} from "../../replica/replica.ts";
-import type { LookupDetail } from "../replicas.ts";
-import type { Consistency } from "./levels.ts";
+} from "../replica/replica.ts";
+import type { Consistency } from "./exchange/levels.ts";
 
-/** How long the coordinator waits for its preferred replica before it also uses the others. */
-export const HEDGE_DELAY_MS = 100;
+/**
+ * What a lookup needs. `version` is for a write: it is a header, but also a best effort, which is
+ * answered even if no replica can confirm that the key is absent.
+ */
+export type LookupDetail = ReadDetail | "version";
 
 /** How long a read waits for its own disk before it fetches a large value from a peer. */
 const LOCAL_READ_TIMEOUT_MS = 1_000;
@@ -42,9 +45,9 @@ export class KeyRead {
   readonly detail: ReadDetail;
   /** Whether it only finds the version that a write supersedes, and reports nothing. */
   readonly isForWrite: boolean;
+  readonly consistency: Consistency;
   readonly signal: AbortSignal;
   readonly #context: NodeContext;
-  readonly #whileFetching: Consistency["whileFetching"];
   /** The replicas that have failed to deliver a value. */
   #failed: Set<Replica | undefined> | undefined;
   #localRead: Promise<ReadResponse> | undefined;
@@ -56,35 +59,68 @@ export class KeyRead {
     this.detail = detail === "version" ? "header" : detail;
     this.isForWrite = detail === "version";
     this.signal = consistency.signal;
-    this.#whileFetching = consistency.whileFetching;
+    this.consistency = consistency;
   }
 
   /** Looks the key up on a replica that should supply the value. */
-  ask(replica: Replica, options: ReplicaReadOptions): Promise<ReadResponse> {
-    const response = replica.read(this.key, this.detail, options);
-    if (replica === this.#context.localReplica) {
-      this.#localRead = response;
+  ask(replica: Replica, to: Recipient<ReadResponse>): void {
+    if (this.#failed?.has(replica) === true) {
+      // Require the value from a replica that has failed a fetch, or it would be chosen again.
+      const isNeeded = () => to.isWaiting !== false;
+      const options = { signal: this.signal, isNeeded, priority: this.#context.priority };
+      const lookup = ask<ReadResponse>(
+        (own) => this.#send(replica, this.detail, "", own),
+        isNeeded,
+      );
+      deliver(withValue(replica, lookup, options), to);
+    } else {
+      this.#send(replica, this.detail, "", to);
     }
-    // Require the value from a replica that has failed a fetch, or it would be chosen again.
-    return this.#failed?.has(replica) === true ? withValue(replica, response, options) : response;
+  }
+
+  /** {@linkcode ask}, for a caller that waits for this one replica. */
+  from(
+    replica: Replica,
+    isNeeded: () => boolean = () => !this.signal.aborted,
+  ): Promise<ReadResponse> {
+    return ask((to) => this.ask(replica, to), isNeeded);
   }
 
   /** Looks the key up on a replica whose value is needed only if it is newer than another's. */
-  compare(replica: Replica, options: ReplicaReadOptions): Promise<ReadResponse> {
+  compare(replica: Replica, to: Recipient<ReadResponse>): void {
     const { map, placement, localReplica } = this.#context;
-    const key = this.key;
     if (this.detail !== "value" || replica === localReplica || this.#failed !== undefined) {
-      return this.ask(replica, options);
+      this.ask(replica, to);
+      return;
     }
 
     // Send the local version, so that the peer can omit a value that this node already has. Take it
     // only from the cache, or the request would wait for the local disk.
     const version = placement.states.isInSync(this.partition)
-      ? map.reader.peekVersion(key)
+      ? map.reader.peekVersion(this.key)
       : undefined;
-    return version === undefined
-      ? replica.read(key, "header", options)
-      : replica.read(key, "value", options, version);
+    this.#send(replica, version === undefined ? "header" : "value", version ?? "", to);
+  }
+
+  #send(
+    replica: Replica,
+    detail: ReadDetail,
+    knownVersion: string,
+    to: Recipient<ReadResponse>,
+  ): void {
+    const { key } = this;
+    if (!(replica instanceof LocalReplica)) {
+      replica.lookUp({ key, detail, knownVersion, priority: this.#context.priority }, to);
+      return;
+    }
+
+    const cached = replica.peek(key, detail);
+    if (cached === undefined) {
+      this.#localRead = replica.read(key, detail, this);
+      deliver(this.#localRead, to);
+    } else {
+      to.receive(cached);
+    }
   }
 
   /** Returns the record if it has the requested detail, or undefined if a fetch is needed. */
@@ -143,7 +179,7 @@ export class KeyRead {
       shouldGiveUp: () => source.isFetchStalled,
       signal,
     });
-    const [entry] = await (this.#whileFetching?.(fetched) ?? fetched);
+    const [entry] = await (this.consistency.whileFetching?.(fetched) ?? fetched);
     isWaiting = false;
     return entry;
   }

@@ -9,11 +9,11 @@
 import { DndError, hasCode } from "@dnd/api";
 import { performance, withTimeout } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
-import type { NodeContext } from "../../context.ts";
-import type { Peer, PlacementMember } from "../../peer.ts";
-import { gatherResponses } from "../../peers/gather_responses.ts";
-import type { ReadResponse } from "../../replica/replica.ts";
-import { isDiskStalled, isOutOfReach } from "./availability.ts";
+import type { NodeContext } from "../context.ts";
+import type { Peer } from "../peer.ts";
+import { gatherResponses } from "../peers/gather_responses.ts";
+import type { ReadResponse } from "../replica/replica.ts";
+import { isDiskStalled, isOutOfReach, rankFallbacks } from "./exchange/availability.ts";
 import type { KeyRead } from "./key_read.ts";
 
 /**
@@ -79,36 +79,22 @@ export async function writeToFallbacks(
   }
 }
 
-/** Whether a member other than these replicas could store a write of their partition. */
-export function hasWritableFallback(
-  context: NodeContext,
-  partition: number,
-  replicaIds: readonly string[],
-): boolean {
-  const { map, placement, reports } = context;
-  const isWritable = (id: string) =>
-    id === placement.self.id ? !map.writer.isStalled : reports.get(id)?.isWritable !== false;
-  return rankFallbacks(context, partition).some(
-    ({ id }) => !replicaIds.includes(id) && isWritable(id),
-  );
-}
-
 /** Looks a key up on this node and on the first fallback, when no in-sync replica has responded. */
 export async function lookUpFallbacks(
   context: NodeContext,
   keyRead: KeyRead,
 ): Promise<ReadResponse[]> {
   const { signal } = keyRead;
-  const { map, placement, rpc, localReplica, priority } = context;
+  const { map, placement, rpc, localReplica } = context;
   const peer = rankFallbacks(context, keyRead.partition).find((each) => placement.isPeer(each));
-  const read = peer && keyRead.ask(rpc.to(peer), { signal, priority });
+  const read = peer && keyRead.from(rpc.to(peer));
   const responses = read ? await awaitFallback(context, peer, read, { signal }) : [];
   if (responses.length > 0 && map.writer.isStalled) {
     return responses;
   }
 
   try {
-    return [...responses, await withTimeout(keyRead.ask(localReplica, { signal }), { signal })];
+    return [...responses, await withTimeout(keyRead.from(localReplica), { signal })];
   } catch (error) {
     if (signal.aborted && error === signal.reason) {
       const message = `Cannot read ${JSON.stringify(keyRead.key)}: timed out waiting for a replica`;
@@ -116,22 +102,6 @@ export async function lookUpFallbacks(
     }
     throw error;
   }
-}
-
-/**
- * Returns this node and the reachable peers that are no replicas, in the order of the partition's
- * ranking, where other coordinators will look. If the replicas are alive but silent, this node's
- * own network is the likely cause, so it comes first.
- */
-function rankFallbacks(context: NodeContext, partition: number): PlacementMember[] {
-  const { placement, rpc } = context;
-  const replicas = placement.liveReplicas(partition);
-  const ranking = placement
-    .rankLiveMembers(partition)
-    .filter(({ id }) => !replicas.some((peer) => peer.id === id) && !isOutOfReach(context, id));
-
-  const isIsolated = replicas.length > 0 && rpc.areAllUnresponsive(replicas);
-  return isIsolated ? [...new Set([placement.self, ...ranking])] : ranking;
 }
 
 /** Resolves to the response of a fallback, or to none if it fails or becomes unavailable. */

@@ -1,8 +1,8 @@
-// What a consistency level asks for. choose.ts turns it into a policy.
+// How many replicas a consistency level asks for. verdict.ts says what it does without them.
 import { type ConsistencyLevel, DndError } from "@dnd/api";
 import type { Placement } from "../../placement/placement.ts";
 
-/** The part of a request's trace (gate/client_request.ts) that a policy reports to. */
+/** The part of a request's trace (gate/client_request.ts) that an exchange reports to. */
 export interface IntentWaitTrace {
   /** Records that the request has begun to wait for the intent that a transaction has on a key. */
   recordIntentWait?(key: string, ended: Promise<unknown>): void;
@@ -17,7 +17,7 @@ export interface Consistency {
   readonly ignoresIntents?: boolean;
   readonly trace?: IntentWaitTrace | undefined;
   /** Wraps each wait for a large value, during which the request needs little memory. */
-  readonly whileFetching?: (<T>(fetch: Promise<T>) => Promise<T>) | undefined;
+  whileFetching?<T>(fetch: Promise<T>): Promise<T>;
 }
 
 /** Returns the level of work that must fail without a majority, unless it asks for `one`. */

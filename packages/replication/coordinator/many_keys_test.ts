@@ -1,16 +1,16 @@
 import { mock } from "node:test";
-import { sleep } from "@dnd/async";
+import { SharedDeadlines, sleep } from "@dnd/async";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import { blackhole, LiveCluster, type LiveNode, textEntry, textOf } from "../_test_utils.ts";
-import { QuorumCall } from "../coordinator/policy/quorum_call.ts";
-import { soleResult } from "../coordinator/operation.ts";
+import { ClientRequest } from "../gate/client_request.ts";
+import { soleResult } from "./operation.ts";
 
 const KEYS = Array.from({ length: 30 }, (_, index) => `user/${index}`);
 const PUTS = KEYS.map((key) => [{ op: "put", ...textEntry(key, key) }] as const);
 const GETS = KEYS.map((key) => [{ op: "get", key }] as const);
 
-describe("A set of keys with the same replicas", () => {
+describe("A batch of keys with the same replicas", () => {
   let cluster: LiveCluster;
   let node: LiveNode;
 
@@ -19,13 +19,9 @@ describe("A set of keys with the same replicas", () => {
     [node] = (await cluster.addBalanced(3)) as [LiveNode];
     await sleep(3_000);
   });
-  afterEach(async () => {
-    mock.reset();
-    await cluster[Symbol.asyncDispose]();
-  });
+  afterEach(() => cluster[Symbol.asyncDispose]());
 
-  it("shares one quorum call, and one message for each replica and phase", async () => {
-    const additions = mock.method(QuorumCall.prototype, "add").mock;
+  it("shares one message for each replica and phase", async () => {
     cluster.network.rpcs.length = 0;
 
     await Promise.all(node.replicator.coordinator.executeAll(PUTS));
@@ -36,7 +32,30 @@ describe("A set of keys with the same replicas", () => {
       "Replicate",
       "Replicate",
     ]);
-    expect(new Set(additions.calls.map((call) => call.this)).size).to.equal(1);
+  });
+
+  it("does not count as a missed quorum if its caller cancels it", async () => {
+    let failureCount = 0;
+    node.replicator.events.on("quorumFailure", () => failureCount++);
+    cluster.network.intercept = ({ name }) => (name === "Read" ? blackhole() : undefined);
+    const controller = new AbortController();
+    const request = new ClientRequest({ signal: controller.signal });
+    const ended = Promise.allSettled(node.replicator.coordinator.executeAll(GETS, { request }));
+
+    controller.abort();
+    await ended;
+    await sleep(200);
+
+    expect(failureCount).to.equal(0);
+  });
+
+  it("starts no timer that would keep the process alive if it is empty", () => {
+    const timers = mock.method(SharedDeadlines.prototype, "after");
+
+    const results = node.replicator.coordinator.executeAll([]);
+
+    timers.mock.restore();
+    expect([results, timers.mock.callCount()]).to.deep.equal([[], 0]);
   });
 
   it("is not delayed by a key that waits for its repair", async () => {
