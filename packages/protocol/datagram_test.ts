@@ -13,9 +13,9 @@ const packet = { cluster: "dnd", ping: { sequence: 7 } };
 const cipher = new PacketCipher([Uint8Array.from({ length: 32 }, (_, index) => index)]);
 
 // The test vectors of SPEC.md. The encrypted one was produced by Python's cryptography package.
-const PLAIN_HEX = "dd0400" + "0a03646e643a020807";
+const PLAIN_HEX = "dd0500" + "0a03646e643a020807";
 const ENCRYPTED_HEX =
-  "dd0401" + "000102030405060708090a0b" + "fcf4a6e5eca50d53e1" + "cbc7f6bd59c58c755836d7bc70a1abaa";
+  "dd0501" + "000102030405060708090a0b" + "fcf4a6e5eca50d53e1" + "cbc7f6bd59c58c755836d7bc70a1abaa";
 
 describe("encodeDatagram", () => {
   it("writes the golden bytes of a plain datagram", () => {
@@ -25,7 +25,7 @@ describe("encodeDatagram", () => {
   it("marks an encrypted datagram in its header", () => {
     const header = encodeDatagram(packet, { cipher }).subarray(0, DATAGRAM_HEADER_BYTES);
 
-    expect(Buffer.from(header).toString("hex")).to.equal("dd0401");
+    expect(Buffer.from(header).toString("hex")).to.equal("dd0501");
   });
 
   it("adds the declared overhead when it encrypts", () => {
@@ -58,9 +58,9 @@ describe("decodeDatagram", () => {
     code: DatagramErrorCode;
   }[] = [
     { input: "an empty datagram", hex: "", code: "malformed" },
-    { input: "a truncated header", hex: "dd04", code: "malformed" },
+    { input: "a truncated header", hex: "dd05", code: "malformed" },
     { input: "traffic of another protocol", hex: "474554202f", code: "malformed" },
-    { input: "an unknown encryption type", hex: "dd0402", code: "malformed" },
+    { input: "an unknown encryption type", hex: "dd0502", code: "malformed" },
     { input: "a truncated packet", hex: PLAIN_HEX.slice(0, -2), code: "malformed" },
     { input: "another protocol version", hex: "dd03ff", code: "unsupported-version" },
     { input: "plain text in an encrypted cluster", hex: PLAIN_HEX, cipher, code: "not-encrypted" },
@@ -81,7 +81,7 @@ describe("decodeDatagram", () => {
   }
 
   it("throws nothing but DatagramError for an arbitrary body", async () => {
-    const header = Buffer.from("dd0400", "hex");
+    const header = Buffer.from("dd0500", "hex");
 
     await fc.assert(
       fc.property(fc.uint8Array(), (body) => {

@@ -10,4 +10,4 @@ export const PROTOCOL_VERSION = 1;
  * every datagram and in {@linkcode RPC_HEADERS}, and nodes with different revisions refuse each
  * other.
  */
-export const PROTOCOL_REVISION = 4;
+export const PROTOCOL_REVISION = 5;

@@ -19,8 +19,8 @@ MEMBER_ID = "5" * 32
 MEMBER_NAME = "python"
 MEMBER_STATE_ALIVE = 1
 
-# The magic byte, protocol revision 4, and no encryption.
-DATAGRAM_HEADER = bytes([0xDD, 4, 0])
+# The magic byte, protocol revision 5, and no encryption.
+DATAGRAM_HEADER = bytes([0xDD, 5, 0])
 MAX_DATAGRAM_BYTES = 1200
 
 # The protobuf wire types that gossip.proto uses.

@@ -146,7 +146,7 @@ describe("diagnose()", () => {
   it("reports an unsupported RPC version", async () => {
     await using server = await startPeerPort("unsupported-version");
 
-    expect(await failures(server.address)).to.match(/^TCP: .*revision 4\b/);
+    expect(await failures(server.address)).to.match(/^TCP: .*revision 5\b/);
   });
 
   it("reports an unsupported datagram version", async () => {
@@ -155,7 +155,7 @@ describe("diagnose()", () => {
     datagram[versionOffset] = PROTOCOL_REVISION + 1;
     await using server = await startGossipingPeer(datagram);
 
-    expect(await failures(server.address)).to.match(/^UDP: .*revision 4\b/);
+    expect(await failures(server.address)).to.match(/^UDP: .*revision 5\b/);
   });
 
   it("reports a blocked UDP port", async () => {
