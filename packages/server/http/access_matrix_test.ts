@@ -85,7 +85,8 @@ const SAMPLES: Record<string, (key: string, watchCursor: string) => Sample[]> = 
   "GET /watch": (key, after) => [
     read({ prefix: key }),
     read({ key, after }),
-    read({ key, prefix: "app/" }),
+    // A key outside the prefix is refused as invalid, whatever the token.
+    read({ key, prefix: key.slice(0, 1) }),
   ],
   "POST /batch": batchSamples,
   "POST /transaction": transactionSamples,
