@@ -42,29 +42,29 @@ const OPERATIONS = {
 // prettier-ignore
 const BUDGETS: [keyof typeof OPERATIONS, "one" | "default" | "quorum", KeyState, Cost][] = [
   //                                      RPCs  commits  reads  rows  promises
-  ["get",       "one",     "cached",      [0,    0,       0,     0,    23]],
-  ["get",       "default", "cached",      [1,    0,       0,     0,    61]],
-  ["get",       "quorum",  "cached",      [1,    0,       0,     0,    61]],
-  ["get",       "default", "absent",      [1,    0,       0,     0,    63]],
-  ["put",       "one",     "cached",      [2,    3,       0,     0,    231]],
-  ["put",       "default", "cached",      [3,    3,       0,     0,    267]],
-  ["put",       "quorum",  "cached",      [3,    3,       0,     0,    267]],
-  ["put",       "default", "absent",      [3,    3,       0,     0,    267]],
-  ["delete",    "default", "cached",      [3,    3,       0,     0,    267]],
-  ["touch",     "default", "cached",      [6,    9,       0,     0,    668]],
-  ["touch",     "default", "absent",      [1,    0,       0,     0,    82]],
-  ["increment", "default", "cached",      [6,    9,       0,     0,    664]],
-  ["increment", "default", "absent",      [6,    9,       0,     0,    664]],
-  ["patch",     "default", "cached",      [6,    9,       0,     0,    664]],
-  ["modify",    "default", "cached",      [6,    9,       0,     0,    668]],
-  ["create",    "default", "absent",      [6,    9,       0,     0,    668]],
-  ["create",    "default", "cached",      [1,    0,       0,     0,    80]],
-  ["get",       "one",     "on disk",     [0,    0,       1,     1,    43]],
-  ["get",       "default", "on disk",     [1,    0,       2,     2,    96]],
-  ["get",       "default", "not on disk", [1,    0,       3,     3,    112]],
-  ["put",       "default", "on disk",     [3,    3,       3,     3,    313]],
-  ["touch",     "default", "on disk",     [6,    9,       9,     12,   837]],
-  ["increment", "default", "not on disk", [6,    9,       10,    12,   846]],
+  ["get",       "one",     "cached",      [0,    0,       0,     0,    20]],
+  ["get",       "default", "cached",      [1,    0,       0,     0,    44]],
+  ["get",       "quorum",  "cached",      [1,    0,       0,     0,    44]],
+  ["get",       "default", "absent",      [1,    0,       0,     0,    46]],
+  ["put",       "one",     "cached",      [2,    3,       0,     0,    223]],
+  ["put",       "default", "cached",      [3,    3,       0,     0,    243]],
+  ["put",       "quorum",  "cached",      [3,    3,       0,     0,    243]],
+  ["put",       "default", "absent",      [3,    3,       0,     0,    243]],
+  ["delete",    "default", "cached",      [3,    3,       0,     0,    243]],
+  ["touch",     "default", "cached",      [6,    9,       0,     0,    625]],
+  ["touch",     "default", "absent",      [1,    0,       0,     0,    66]],
+  ["increment", "default", "cached",      [6,    9,       0,     0,    621]],
+  ["increment", "default", "absent",      [6,    9,       0,     0,    621]],
+  ["patch",     "default", "cached",      [6,    9,       0,     0,    621]],
+  ["modify",    "default", "cached",      [6,    9,       0,     0,    625]],
+  ["create",    "default", "absent",      [6,    9,       0,     0,    625]],
+  ["create",    "default", "cached",      [1,    0,       0,     0,    64]],
+  ["get",       "one",     "on disk",     [0,    0,       1,     1,    42]],
+  ["get",       "default", "on disk",     [1,    0,       2,     2,    81]],
+  ["get",       "default", "not on disk", [1,    0,       3,     3,    97]],
+  ["put",       "default", "on disk",     [3,    3,       3,     3,    291]],
+  ["touch",     "default", "on disk",     [6,    9,       9,     12,   794]],
+  ["increment", "default", "not on disk", [6,    9,       10,    12,   805]],
 ];
 
 /** Requests for several keys at the default level. Each has a prefix with only these keys. */
@@ -90,8 +90,8 @@ const BULK_REQUESTS = {
 // prettier-ignore
 const BULK_BUDGETS: [keyof typeof BULK_REQUESTS, Cost][] = [
   //                 RPCs  commits  reads  rows  promises
-  ["transaction",   [12,   15,      0,     0,    1425]],
-  ["prefix delete", [4,    3,       0,     0,    4618]],
+  ["transaction",   [12,   15,      0,     0,    1226]],
+  ["prefix delete", [4,    3,       0,     0,    2779]],
 ];
 
 /**
