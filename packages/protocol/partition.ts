@@ -22,8 +22,8 @@ const RECENT_SLOT_COUNT = 256;
 const recentKeys = new Array<string | undefined>(RECENT_SLOT_COUNT).fill(undefined);
 const recentBuckets = new Uint16Array(RECENT_SLOT_COUNT);
 
-/** How many characters choose a key's slot. They are its last, as keys tend to share a prefix. */
-const SLOT_CHARACTERS = 4;
+/** About how many characters choose a slot. They are spread, as keys share prefixes and suffixes. */
+const SLOT_CHARACTERS = 12;
 
 /**
  * Returns the bucket of a key, from 0 to 65,535, as {@linkcode hashKey} computes it. Buckets are
@@ -41,7 +41,8 @@ export function bucketOf(key: string): number {
 
 function recentSlotOf(key: string): number {
   let slot = key.length;
-  for (let index = Math.max(key.length - SLOT_CHARACTERS, 0); index < key.length; index++) {
+  const stride = Math.ceil(key.length / SLOT_CHARACTERS);
+  for (let index = key.length - 1; index >= 0; index -= stride) {
     slot = (31 * slot + key.charCodeAt(index)) % RECENT_SLOT_COUNT;
   }
   return slot;
