@@ -5,7 +5,7 @@ import { ask, deliver } from "./recipient.ts";
 
 describe("A recipient", () => {
   it("gets any rejection as an error", async () => {
-    const rejected = Promise.reject("no" as unknown as Error);
+    const rejected = Promise.resolve().then(() => AbortSignal.abort("no").throwIfAborted());
 
     await assert.rejects(
       ask((to) => deliver(rejected, to)),

@@ -22,7 +22,9 @@ const RECENT_SLOT_COUNT = 256;
 const recentKeys = new Array<string | undefined>(RECENT_SLOT_COUNT).fill(undefined);
 const recentBuckets = new Uint16Array(RECENT_SLOT_COUNT);
 
-/** About how many characters choose a slot. They are spread, as keys share prefixes and suffixes. */
+/**
+ * About how many characters choose a slot. They are spread, as keys share prefixes and suffixes.
+ */
 const SLOT_CHARACTERS = 12;
 
 /**

@@ -46,7 +46,9 @@ export class StrictReplicas {
     return replicate(this.#context, entry, this.#options);
   }
 
-  /** Stores an entry that only some voters had. Its failure has no effect of the caller to report. */
+  /**
+   * Stores an entry that only some voters had. Its failure has no effect of the caller to report.
+   */
   writeBack(entry: Entry): Promise<unknown> {
     return writeBack(this.#context, entry, this.#options);
   }

@@ -59,7 +59,7 @@ export class StartupBarrier {
    * Waits until a request may be tried.
    *
    * @param writtenKeys the keys that the request may write
-   * @param cause why its previous attempt has failed, if {@linkcode isRetryable} has allowed another
+   * @param cause why its previous attempt has failed, if it is being retried
    * @param check throws if the request would fail anyway
    * @throws {DndError} `not-ready` at the deadline or without a cluster,
    *   `closed` after {@linkcode close}

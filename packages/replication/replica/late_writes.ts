@@ -41,7 +41,9 @@ export class VoteTimes {
     this.#clock = clock;
   }
 
-  /** Call it before the votes are queued. A write that is not refused then reaches the disk first. */
+  /**
+   * Call it before the votes are queued. A write that is not refused then reaches the disk first.
+   */
   record(messages: readonly { key: string }[]): void {
     const now = performance.now();
     for (const { key } of messages) {

@@ -92,7 +92,7 @@ export class Stream implements PooledConnection {
     }
 
     // A call that has timed out cannot be taken back, but it must not be sent later than it could
-    // have been on a connection of its own. So replace the stream, and let the pool repeat the rest.
+    // have been on a connection of its own. So close the stream. The pool repeats the rest.
     for (const [id, { request, reject }] of this.#calls) {
       if (request.signal.aborted) {
         this.#calls.delete(id);

@@ -59,8 +59,9 @@ describe("A stream", () => {
   async function open(): Promise<{ webSocket: WebSocket; socket: Socket }> {
     const headers = { "Dnd-Cluster": "dnd", "Dnd-To": "a" };
     const webSocket = new WebSocket(`ws://${address}${RPC_STREAM_PATH}`, { headers });
-    const [[{ socket }]] = await Promise.all([once(webSocket, "upgrade"), once(webSocket, "open")]);
-    return { webSocket: webSocket.on("error", () => {}), socket: socket as Socket };
+    const upgraded = once(webSocket, "upgrade") as Promise<[{ socket: Socket }]>;
+    await once(webSocket, "open");
+    return { webSocket: webSocket.on("error", () => {}), socket: (await upgraded)[0].socket };
   }
 
   it("answers the frame of the specification", async () => {

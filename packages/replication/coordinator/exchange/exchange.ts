@@ -157,7 +157,9 @@ class Exchange<T extends ReplicaResponse> implements Situation, Wait {
     }
   }
 
-  /** Records a replica's response or error, and schedules a retry unless the response is in sync. */
+  /**
+   * Records a replica's response or error, and schedules a retry unless the response is in sync.
+   */
   record(slot: Slot<T>, outcome: T | Error): void {
     if (outcome instanceof Error) {
       slot.error = outcome;
@@ -197,7 +199,7 @@ class Exchange<T extends ReplicaResponse> implements Situation, Wait {
       this.#startOver();
     }
 
-    // A first choice is just enough responsive replicas, so there is no verdict without all of them.
+    // A first choice is just enough responsive replicas, so there is no verdict without them all.
     const hasHeardAll = this.#slots.length > 0 && this.#outstandingCount === 0;
     if (this.#firstChoice !== undefined && !hasHeardAll && !this.#consistency.signal.aborted) {
       return this.#contact(this.#firstChoice);
@@ -227,7 +229,9 @@ class Exchange<T extends ReplicaResponse> implements Situation, Wait {
     return false;
   }
 
-  /** Sends the message to those of some replicas that are due. Returns whether any has responded. */
+  /**
+   * Sends the message to those of some replicas that are due. Returns whether any has responded.
+   */
   #contact(ids: readonly string[]): boolean {
     let expectedCount = this.#outstandingCount;
     this.#state = "contacting";
@@ -307,7 +311,9 @@ class Exchange<T extends ReplicaResponse> implements Situation, Wait {
     this.#dropSlots();
   }
 
-  /** A slow replica may hold its slot for long, which must not keep the others' values in memory. */
+  /**
+   * A slow replica may hold its slot for long, which must not keep the others' values in memory.
+   */
   #dropSlots(): void {
     for (const slot of this.#slots) {
       slot.exchange = undefined;

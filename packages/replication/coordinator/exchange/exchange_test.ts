@@ -8,11 +8,17 @@ import { exchange } from "./exchange.ts";
 
 const partition = partitionOf("k");
 
+interface Options {
+  kind?: "query" | "write";
+  isHedged?: boolean;
+  signal?: AbortSignal;
+}
+
 /** Waits for a strict quorum of two. */
 function quorumOf<T extends { isInSync: boolean }>(
   node: TestNode,
   respond: (memberId: string) => Promise<T>,
-  { kind = "query" as "query" | "write", isHedged = false, signal = patiently().signal } = {},
+  { kind = "query", isHedged = false, signal = patiently().signal }: Options = {},
 ) {
   return exchange<T>(
     node,
