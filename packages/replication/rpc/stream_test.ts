@@ -14,6 +14,7 @@ import { MAX_STREAM_CALLS, MAX_STREAM_REQUEST_BYTES, MAX_STREAM_RESPONSE_BYTES }
 import { RpcClient } from "./rpc_client.ts";
 import { RpcServer } from "./rpc_server.ts";
 import type { RpcHandler } from "./transport.ts";
+import { ReusedConnectionError } from "./websocket_client.ts";
 
 const HOST = "127.0.0.1";
 /** The test vector of SPEC.md. */
@@ -98,6 +99,18 @@ describe("A stream", () => {
     const expected = bodies.map((body) => (body.length % 7 === 0 ? "unavailable" : body));
     assert.deepEqual(await Promise.all(replies), expected);
     expect([rejections, countConnections()]).to.deep.equal([[], 1]);
+  });
+
+  it("does not repeat a call that was aborted with the error of a lost connection", async () => {
+    await start();
+    handle = () => blackhole();
+    const controller = new AbortController();
+    const reason = new ReusedConnectionError("The connection of another call was lost");
+
+    const reply = send("Read", Buffer.of(1), { signal: controller.signal });
+    controller.abort(reason);
+
+    await assert.rejects(reply, (error) => error === reason);
   });
 
   it("answers a lookup while a write waits for the disk", async () => {

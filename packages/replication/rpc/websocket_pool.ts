@@ -132,8 +132,9 @@ export class WebSocketPool {
 
   /** Sends a request again on a new connection, which is safe because all RPCs are idempotent. */
   async #retry(lane: Lane, request: TransportRequest, firstError: Error): Promise<Reply> {
+    // Check outside the `try`. The reason may be a `ReusedConnectionError` from another call.
+    request.signal.throwIfAborted();
     try {
-      request.signal.throwIfAborted();
       // The calls of a stream fail together, and share its successor.
       const stream = lane.isStream ? lane.connections.find(({ hasRoom }) => hasRoom) : undefined;
       return await (stream ?? this.#connect(lane)).call(request);
