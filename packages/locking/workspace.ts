@@ -156,7 +156,7 @@ export class Workspace {
     // Read the guard first. In the other order, a transaction could change the range and the guard
     // between the two reads, and the check would pass.
     this.#guards.set(guard, await this.#readAndRecord(guard));
-    this.#lists.push({ guard, range: options });
+    this.#lists.push({ guard, range: { ...options } });
 
     const page = await listWithOwnWrites(options, {
       writtenKeys: new Set(this.writes.map(({ key }) => key)),

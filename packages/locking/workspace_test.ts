@@ -1,0 +1,19 @@
+import { expect } from "chai";
+import { Workspace } from "./workspace.ts";
+
+describe("Workspace", () => {
+  it("remembers the range of a guard, even if the function reuses its options", async () => {
+    const workspace = new Workspace({ read: async () => undefined, async *list() {} });
+
+    const result = await workspace.run(async (tx) => {
+      const range = { prefix: "desks/" };
+      await tx.list(range, { guard: "guards/desks" });
+      range.prefix = "rooms/";
+      await tx.list(range, { guard: "guards/rooms" });
+      tx.put("desks/1", true);
+      tx.delete("guards/desks");
+    });
+
+    expect(result).to.have.nested.property("reason.code", "invalid-argument");
+  });
+});
