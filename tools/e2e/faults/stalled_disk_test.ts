@@ -69,7 +69,7 @@ describe("A node whose disk has stopped responding", function () {
 
     await stalled.client.put("rerouted", "Joe");
 
-    expect(await stalled.client.get("rerouted")).to.equal("Joe");
+    expect(await stalled.client.entry("rerouted")).to.include({ value: "Joe", degraded: true });
   });
 
   it("completes the blocked write and catches up when the disk recovers", async () => {
