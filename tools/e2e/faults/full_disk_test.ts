@@ -42,7 +42,7 @@ describe("A node whose disk has no room for more values", function () {
   it("still coordinates writes", async () => {
     await full.client.put("small", "value");
 
-    expect(await full.client.get("small")).to.equal("value");
+    expect(await full.client.get("small", { r: "prefer-quorum" })).to.equal("value");
   });
 
   it("prevents the decommissioning of a peer whose data it would have to take", async () => {
@@ -61,7 +61,7 @@ describe("A node whose disk has no room for more values", function () {
     it("still coordinates writes", async () => {
       await full.client.put("later", "value");
 
-      expect(await full.client.get("later")).to.equal("value");
+      expect(await full.client.get("later", { r: "prefer-quorum" })).to.equal("value");
     });
 
     it("reports that it cannot save a new placement, and keeps serving reads", async () => {
@@ -72,7 +72,7 @@ describe("A node whose disk has no room for more values", function () {
         const syncFailure = issues.find(({ code }) => code === "sync-failed");
         expect(syncFailure?.message).to.include("ENOSPC").and.not.to.include(disk.path);
       });
-      expect(await full.client.get("earlier")).to.equal("value");
+      expect(await full.client.get("earlier", { r: "prefer-quorum" })).to.equal("value");
     });
   });
 });
