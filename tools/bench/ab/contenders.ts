@@ -3,7 +3,8 @@
 import { existsSync } from "node:fs";
 import { cp, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { binOf, Cluster, type NodeProcess, startCluster } from "@dnd/harness";
+import { setTimeout } from "node:timers/promises";
+import { becomesTrue, binOf, Cluster, type NodeProcess, startCluster } from "@dnd/harness";
 import type { Send } from "../service/checked_commands.ts";
 import { startEtcd } from "../service/curve/etcd.ts";
 import { VALUE_BYTES } from "../service/data_set.ts";
@@ -11,6 +12,9 @@ import { dataLines, importRange } from "../service/fill.ts";
 
 const NODE_NAMES = ["node1", "node2", "node3"];
 const FILL_TIMEOUT_MS = 3_600_000;
+/** A store whose keys do not fit into the cache never loads it. */
+const CACHE_LOAD_TIMEOUT_MS = 300_000;
+const CACHE_LOAD_TASK = /^dnd_task_backlog{kind="cache-load"}/m;
 
 export interface DndBuild {
   system: "dnd";
@@ -83,4 +87,16 @@ async function startNodes(
   );
   await startCluster(nodes);
   return nodes;
+}
+
+/** Waits until the nodes have loaded their caches, which would count as a cost of the first case. */
+export async function waitForCaches(target: Target): Promise<void> {
+  for (const { client } of target.system === "dnd" ? target.nodes : []) {
+    const isLoaded = async () => {
+      await setTimeout(1000);
+      const metrics = await client.metrics();
+      return /^dnd_cache_complete_ratio 1$/m.test(metrics) && !CACHE_LOAD_TASK.test(metrics);
+    };
+    await becomesTrue(isLoaded, { timeoutMs: CACHE_LOAD_TIMEOUT_MS });
+  }
 }

@@ -14,9 +14,9 @@ import process from "node:process";
 import { Cluster, shuffle, threadCpuTimes } from "@dnd/harness";
 import { waitUntilIdle } from "../comparison/measure.ts";
 import type { Case, Connections } from "./cases.ts";
-import { type Build, type DataSet, startTarget, type Target } from "./contenders.ts";
+import { type Build, type DataSet, startTarget, type Target, waitForCaches } from "./contenders.ts";
 
-/** Allows a minute for a cluster to load its caches. */
+/** Allows a minute for the compactions that follow a start. */
 const MAX_IDLE_POLLS = 600;
 
 /** The names of the threads in which V8 compiles code and collects garbage. */
@@ -75,6 +75,7 @@ export async function measureBuilds(builds: Build[], settings: Settings): Promis
       const target = await startTarget(clusters.use(new Cluster()), build, settings.dataSet);
       started.push({ build: build.name, target });
     }
+    await Promise.all(started.map(({ target }) => waitForCaches(target)));
     await Promise.all(started.map(({ target }) => waitUntilIdle(target, MAX_IDLE_POLLS)));
 
     for (const benchCase of settings.cases) {
