@@ -1,4 +1,4 @@
-// The addresses of one partition's items, in a hash table with linear probing (Knuth, The Art of
+// The addresses of some of the items, in a hash table with linear probing (Knuth, The Art of
 // Computer Programming, section 6.4). A slot has only an address: the hash is in the item.
 import type { Address } from "./item_log.ts";
 

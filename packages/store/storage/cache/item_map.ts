@@ -1,8 +1,8 @@
 // A map from keys to items with a hard limit on its memory, which forgets items to stay within it.
-// The items are in one log. Each partition has its own table of them, so that no resize is long.
+// The items are in one log. Their addresses are spread over many tables, so that no resize is long.
 import { randomInt } from "node:crypto";
 import { MAX_KEY_BYTES } from "@dnd/api";
-import { PARTITION_COUNT, partitionOf } from "@dnd/protocol";
+import { partitionOf } from "@dnd/protocol";
 import { AddressTable } from "./address_table.ts";
 import {
   type Content,
@@ -22,6 +22,9 @@ import { tryAllocate } from "./try_allocate.ts";
 
 /** The share of the memory that is set aside for the tables, which have 2 to 8 slots per item. */
 const TABLE_SHARE = 1 / 5;
+
+/** The high bits of a hash choose the table, and the low bits the slot. */
+const TABLE_BITS = 10;
 
 const MIN_SLOTS = 4;
 
@@ -53,7 +56,7 @@ export interface ItemMapOptions {
 
 export class ItemMap {
   readonly #log: ItemLog;
-  readonly #tables = new Array<AddressTable | undefined>(PARTITION_COUNT).fill(undefined);
+  readonly #tables = new Array<AddressTable | undefined>(2 ** TABLE_BITS).fill(undefined);
   readonly #maxTableBytes: number;
   readonly #onHeaderLost: (partition: number) => void;
   readonly #hashMask: number;
@@ -65,10 +68,10 @@ export class ItemMap {
     this.#hashMask = hashMask;
     this.#log = new ItemLog(maxBytes - this.#maxTableBytes, {
       sparesHeaders,
-      onMove: (from, to) => this.#tables[this.#partitionAt(to)]?.replace(from, to),
+      onMove: (from, to) => this.#tableAt(to)?.replace(from, to),
       onEvict: (address) => {
         this.#reportLoss(address);
-        this.#tables[this.#partitionAt(address)]?.delete(address);
+        this.#tableAt(address)?.delete(address);
       },
     });
   }
@@ -88,7 +91,8 @@ export class ItemMap {
     if (!encode(key)) {
       return undefined;
     }
-    return this.#tables[partitionOf(key)]?.find(encoded.hash & this.#hashMask, this.#hasEncodedKey);
+    const hash = encoded.hash & this.#hashMask;
+    return this.#tables[tableOf(hash)]?.find(hash, this.#hasEncodedKey);
   }
 
   itemAt(address: Address, key: string): Item {
@@ -121,10 +125,9 @@ export class ItemMap {
   delete(key: string): void {
     const address = this.find(key);
     if (address !== undefined) {
-      const partition = partitionOf(key);
-      this.#tables[partition]?.delete(address);
+      this.#tableAt(address)?.delete(address);
       this.#log.remove(address);
-      this.#resizeIfNeeded(partition, 0);
+      this.#resizeIfNeeded(tableOf(this.#hashAt(address)), 0);
     }
   }
 
@@ -144,47 +147,54 @@ export class ItemMap {
     if (!encode(key)) {
       return false;
     }
-    const partition = partitionOf(key);
     const bytes = sizeOfItem(encoded.length, item, content);
     const old = this.find(key);
     const wasUsed = old !== undefined && (this.#flagsAt(old) & FLAG.used) !== 0;
-
-    let address: Address | undefined;
+    const hasSameSize =
+      old !== undefined && itemBytesOf(this.#log.bufferOf(old), this.#log.startOf(old)) === bytes;
     if (old !== undefined) {
-      this.#tables[partition]?.delete(old);
       this.#log.remove(old);
-      const oldBytes = itemBytesOf(this.#log.bufferOf(old), this.#log.startOf(old));
-      address = oldBytes === bytes ? old : undefined;
     }
-    this.#resizeIfNeeded(partition, 1);
-    address ??= this.#log.allocate(bytes);
+    if (old !== undefined && !hasSameSize) {
+      this.#tableAt(old)?.delete(old);
+    }
+    const address = hasSameSize ? old : this.#insert(key, bytes);
     if (address === undefined) {
       return false;
     }
 
-    const buffer = this.#log.bufferOf(address);
-    const start = this.#log.startOf(address);
-    buffer.writeInt32LE(encoded.hash & this.#hashMask, start + FIELD.hash);
-    buffer.writeUInt16LE(bytes, start + FIELD.itemBytes);
-    buffer.writeUInt16LE(partition, start + FIELD.partition);
-    buffer.writeUInt16LE(encoded.length, start + FIELD.keyBytes);
-    buffer.set(encoded.bytes.subarray(0, encoded.length), start + FIELD.key);
-    writeItem(buffer, start, item, content);
+    writeItem(this.#log.bufferOf(address), this.#log.startOf(address), item, content);
     this.#log.add(address);
     if (wasUsed) {
       this.markUsed(address);
     }
+    return true;
+  }
 
-    const isInserted = this.#tables[partition]?.insert(address) === true;
-    if (!isInserted) {
-      this.#log.remove(address);
+  /** Makes room for the item of the key that was last encoded, and writes the key into it. */
+  #insert(key: string, bytes: number): Address | undefined {
+    const hash = encoded.hash & this.#hashMask;
+    this.#resizeIfNeeded(tableOf(hash), 1);
+    const address = this.#log.allocate(bytes);
+    if (address === undefined) {
+      return undefined;
     }
-    return isInserted;
+
+    const buffer = this.#log.bufferOf(address);
+    const start = this.#log.startOf(address);
+    buffer.writeInt32LE(hash, start + FIELD.hash);
+    buffer.writeUInt16LE(bytes, start + FIELD.itemBytes);
+    // The item is garbage until it is written, and stays so if its table has no room.
+    buffer.writeUInt16LE(FLAG.garbage, start + FIELD.flags);
+    buffer.writeUInt16LE(partitionOf(key), start + FIELD.partition);
+    buffer.writeUInt16LE(encoded.length, start + FIELD.keyBytes);
+    buffer.set(encoded.bytes.subarray(0, encoded.length), start + FIELD.key);
+    return this.#tables[tableOf(hash)]?.insert(address) === true ? address : undefined;
   }
 
   /** Keeps a table between an eighth and a half full, as far as the memory allows. */
-  #resizeIfNeeded(partition: number, addedCount: number): void {
-    const old = this.#tables[partition];
+  #resizeIfNeeded(tableIndex: number, addedCount: number): void {
+    const old = this.#tables[tableIndex];
     const count = (old?.count ?? 0) + addedCount;
     const oldSlotCount = old?.slots.length ?? 0;
     if (2 * count <= oldSlotCount && 8 * count > oldSlotCount) {
@@ -205,7 +215,7 @@ export class ItemMap {
         return;
       }
     }
-    this.#tables[partition] = table;
+    this.#tables[tableIndex] = table;
     this.#tableBytes += addedBytes;
     for (const address of old?.slots ?? []) {
       if (address !== 0 && table?.insert(address) !== true) {
@@ -219,6 +229,10 @@ export class ItemMap {
     if (headerBytesOf(this.#log.bufferOf(address), this.#log.startOf(address)) > 0) {
       this.#onHeaderLost(this.#partitionAt(address));
     }
+  }
+
+  #tableAt(address: Address): AddressTable | undefined {
+    return this.#tables[tableOf(this.#hashAt(address))];
   }
 
   #flagsAt(address: Address): number {
@@ -250,6 +264,10 @@ export class ItemMap {
     }
     return true;
   };
+}
+
+function tableOf(hash: number): number {
+  return hash >>> (32 - TABLE_BITS);
 }
 
 /**

@@ -19,18 +19,16 @@ const ODD_KEYS = [
   internalKey("p", "k".repeat(2048)),
 ];
 
-/** All in one partition, so that they share a table. */
-const NEIGHBORS = numberedKeys(200_000).filter((key) => partitionOf(key) === 0);
-
 describe("ItemMap", () => {
   for (const [title, hashMask] of [
     ["spread", -1],
+    ["share one table", 0xffff],
     ["often collide", 0xf],
     ["all collide", 0],
   ] as const) {
     it(`returns what was set, or reports the loss of a header, with hashes that ${title}`, () =>
       withRandom(async (random) => {
-        const keys = [...ODD_KEYS, ...NEIGHBORS, ...numberedKeys(100)];
+        const keys = [...ODD_KEYS, ...numberedKeys(300)];
         const maxBytes = random.pick([2_000, 20_000, 200_000]);
         const model = new Map<string, { item: Item; content: Content | undefined }>();
         const lostPartitions = new Set<number>();
