@@ -32,6 +32,7 @@ import { assertInvariant } from "./invariant.ts";
 const TIME_DIGITS = 11;
 const WRITER_DIGITS = 8;
 const STAMP_LENGTH = TIME_DIGITS + WRITER_DIGITS;
+const LOW_DIGITS = { count: 5, range: 36 ** 5 };
 const TICKS_PER_MS = 1024;
 const WRITER_ID_COUNT = 36 ** WRITER_DIGITS;
 const VERSION_PATTERN = /^(?:[0-9a-z]{19}){1,3}$/;
@@ -181,9 +182,20 @@ export function isVersion(text: string): boolean {
   return true;
 }
 
-/** Formats a number in zero-padded base 36, so that the strings sort in numeric order. */
+/**
+ * Formats a number as a fixed number of base-36 digits, so that the strings sort like the numbers.
+ *
+ * @param length at least 6
+ */
 export function toSortableDigits(value: number, length: number): string {
-  return Math.floor(value).toString(36).padStart(length, "0");
+  // Convert two halves. V8 formats a number beyond 31 bits with a slow floating-point loop.
+  const whole = Math.floor(value);
+  const high = Math.floor(whole / LOW_DIGITS.range);
+  const low = (whole - high * LOW_DIGITS.range) | 0;
+  return (
+    high.toString(36).padStart(length - LOW_DIGITS.count, "0") +
+    low.toString(36).padStart(LOW_DIGITS.count, "0")
+  );
 }
 
 function stampAfter(previousStamp: string | undefined, now: number): string {

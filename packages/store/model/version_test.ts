@@ -6,6 +6,7 @@ import {
   isVersion,
   markDegraded,
   nextVersion,
+  toSortableDigits,
   versionTime,
   withBallot,
   withoutBallot,
@@ -98,5 +99,19 @@ describe("isVersion", () => {
 
     expect(isVersion(futureStamp + stamp)).to.equal(false);
     expect(isVersion(stamp + futureStamp)).to.equal(false);
+  });
+});
+
+describe("toSortableDigits", () => {
+  it("pads the digits of base 36, on either side of every power up to the latest time", () => {
+    const latestTicks = Date.UTC(2200, 0) * 1024;
+    const powers = Array.from({ length: 11 }, (_, exponent) => 36 ** exponent);
+    const multiple = latestTicks - (latestTicks % 36 ** 5);
+
+    for (const value of [...powers, multiple].flatMap((each) => [each - 1, each, each + 1.5])) {
+      expect(toSortableDigits(value, 11)).to.equal(
+        Math.floor(value).toString(36).padStart(11, "0"),
+      );
+    }
   });
 });
