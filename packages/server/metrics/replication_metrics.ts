@@ -24,11 +24,12 @@ function registerRpcMetrics(registry: Registry, { replicator }: Core): void {
     help: "Latency of RPCs to peers in seconds, excluding the long polls for changes and hints",
     labelNames: ["rpc"],
   });
-  const errors = new Counter({
+  const errorCounts = new Map<string, number>();
+  registerTotal(registry, {
     name: "dnd_rpc_errors_total",
     help: "Number of RPCs to peers that failed or timed out",
-    labelNames: ["rpc"],
-    registers: [registry],
+    label: "rpc",
+    read: () => [...errorCounts],
   });
 
   const rejections = registerLabelledCounter(registry, {
@@ -46,7 +47,7 @@ function registerRpcMetrics(registry: Registry, { replicator }: Core): void {
       return;
     }
 
-    errors.inc({ rpc }, error === undefined ? 0 : 1);
+    errorCounts.set(rpc, (errorCounts.get(rpc) ?? 0) + Number(error !== undefined));
     if (rpc !== "PollChanges" && rpc !== "AwaitHints") {
       duration.observe([rpc], durationMs);
     }
