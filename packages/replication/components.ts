@@ -81,8 +81,7 @@ export function createComponents(
   const pauses = new PauseDetector(options);
   const replicasFor = (signal: AbortSignal): StrictReplicas =>
     new StrictReplicas(context, { level: "quorum", signal, awaitsOwnVote: true }).ignoringIntents();
-  const doAllPlacePins = (): boolean => heartbeats.doAllPlacePins;
-  const shrinker = new ProposalShrinker({ clock: map.clock, replicasFor, doAllPlacePins });
+  const shrinker = new ProposalShrinker({ clock: map.clock, replicasFor });
   const settler: RecordSettler = new RecordSettler(map.clock, events, {
     replicasFor,
     shrinker,

@@ -5176,7 +5176,7 @@ export declare namespace dnd {
             /** All the receiver's reports if their digest differs from the caller's, and otherwise none. */
             reports: dnd.v1.MemberReport[];
 
-            /** Whether the receiver places a pin before each backup; see "Backups" in SPEC.md. */
+            /** Unused. */
             placesPins: (boolean|null);
         }
 
@@ -5200,7 +5200,7 @@ export declare namespace dnd {
                 /** All the receiver's reports if their digest differs from the caller's, and otherwise none. */
                 reports?: dnd.v1.MemberReport.$Properties[];
 
-                /** Whether the receiver places a pin before each backup; see "Backups" in SPEC.md. */
+                /** Unused. */
                 placesPins?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */

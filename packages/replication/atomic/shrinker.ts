@@ -31,8 +31,6 @@ interface ShrinkerNode {
   clock: Clock;
   /** Returns replicas that ignore intents, and that a signal stops. */
   replicasFor: (signal: AbortSignal) => StrictReplicas;
-  /** False if some member could run a backup without placing a pin. */
-  doAllPlacePins: () => boolean;
 }
 
 export class ProposalShrinker implements Shrinker {
@@ -104,7 +102,7 @@ export class ProposalShrinker implements Shrinker {
       return false;
     }
     const now = Math.floor(this.#node.clock.earliest());
-    if (!this.#node.doAllPlacePins() || (await this.#mayBePinned(now))) {
+    if (await this.#mayBePinned(now)) {
       return true;
     }
 

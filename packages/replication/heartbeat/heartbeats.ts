@@ -69,8 +69,6 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
   readonly #contacts = new Map<string, Contact>();
   /** The peers that were down at the last change of the members. */
   #downIds = new Set<string>();
-  /** What each peer has last said, even if it is down by now. */
-  readonly #placesPins = new Map<string, boolean>();
   #turnTimer: NodeJS.Timeout | undefined;
   #isDiskFull = false;
   #isCheckingDisk = false;
@@ -109,15 +107,6 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
     return reachable;
   }
 
-  /**
-   * Whether every member places a pin before a backup (paxos/shrinking.ts). One that has not
-   * responded yet counts only while it is down.
-   */
-  get doAllPlacePins(): boolean {
-    const { peers } = this.#context.placement;
-    return peers.every(({ id, isAlive }) => this.#placesPins.get(id) ?? !isAlive);
-  }
-
   start(): void {
     this.#isRunning = true;
     this.membersChanged();
@@ -136,7 +125,6 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
     reports.setLivePeers(liveIds);
     this.links.membersChanged();
     placement.retainLivePeers(this.#contacts);
-    placement.retainPeers(this.#placesPins);
     for (const peerId of [...liveIds].filter((id) => !this.#contacts.has(id))) {
       const isNew = !this.#downIds.has(peerId);
       const contact = { peerId, isNew, sentAt: -Infinity, isInFlight: false, hasFailed: false };
@@ -156,7 +144,6 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
       timeMs: Math.max(0, Math.floor(map.clock.wallClock())),
       digest: map.digests ? combineDigests(map.digests.partitions, shared) : new Uint8Array(),
       reports: request.reportsDigest === reports.digest ? [] : reports.all(),
-      placesPins: true,
     };
   }
 
@@ -213,7 +200,6 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
       return;
     }
 
-    this.#placesPins.set(peer.id, response.placesPins === true);
     reports.merge(response.reports, sentAt);
     const digest = map.digests && combineDigests(map.digests.partitions, shared);
     const isSameDigest = digest !== undefined && Buffer.compare(digest, response.digest) === 0;

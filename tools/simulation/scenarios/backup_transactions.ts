@@ -19,7 +19,7 @@ import { growTo, seedKeys } from "../cluster/growth.ts";
 import { skipHours } from "../cluster/hours.ts";
 import type { Rpc } from "../cluster/network.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
-import { assertRegistersShrink, hasLargeRegister } from "../cluster/registers.ts";
+import { assertRegistersShrink } from "../cluster/registers.ts";
 import { invariant } from "../invariant_violation.ts";
 import { chance, pick, randomInt } from "../prng.ts";
 import { abortAfter, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
@@ -187,26 +187,6 @@ export const BACKUP_TRANSACTION_SCENARIOS: readonly Scenario[] = [
         await transact(peer, add("a"), add("b"));
       });
       await assertFails(backup, "quorum-unavailable");
-    },
-  },
-  {
-    id: "backup-by-member-without-pins",
-    title: "shrinks no record while a member could take a backup without a pin",
-    size: 3,
-    async run({ network, nodes }, [node, other]) {
-      network.onResponse = ({ name, to }, response) => {
-        if (name === "Heartbeat" && to === other.id) {
-          const heartbeat = decode("HeartbeatResponse", response);
-          response.set(encode("HeartbeatResponse", { ...heartbeat, placesPins: false }));
-        }
-      };
-      await sleep(5 * SECOND_MS);
-      await transact(node, add("a"), BALLAST);
-      await sleep(30 * SECOND_MS);
-      invariant(await hasLargeRegister([other]), "The record has shrunk");
-
-      network.onResponse = () => {};
-      await assertRegistersShrink(nodes, 10 * SECOND_MS);
     },
   },
   {

@@ -99,10 +99,4 @@ export const SHRINKING_MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "||",
     caughtBy: "backup-without-pin",
   },
-  "shrinking: a member that places no pins is ignored": {
-    file: SHRINKER,
-    original: "!this.#node.doAllPlacePins()",
-    replacement: "false",
-    caughtBy: "backup-by-member-without-pins",
-  },
 };
