@@ -313,12 +313,13 @@ export class MaintenanceLoop {
     const { placement } = this.#context;
     const isBootstrapping = (id: string, partition: number) =>
       sessions.get(id)?.outcomes[partition]?.isPeerInSync === false;
-    const isolated = ALL_PARTITIONS.filter(
-      (partition) =>
-        placement.states.stateOf(partition) === "lagging" &&
-        placement.liveReplicas(partition).every(({ id }) => isBootstrapping(id, partition)) &&
-        (!isDiskFull || placement.routingTable.replicasOf(partition).length === 1),
-    );
+    const isolated = placement.states.lagging
+      .toArray()
+      .filter(
+        (partition) =>
+          placement.liveReplicas(partition).every(({ id }) => isBootstrapping(id, partition)) &&
+          (!isDiskFull || placement.routingTable.replicasOf(partition).length === 1),
+      );
     placement.transition("catchUp", isolated);
   }
 

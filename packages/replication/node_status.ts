@@ -15,7 +15,7 @@ import { type ClusterHealth, memoizeHealth } from "./status/health.ts";
 import type { ReachOptions } from "./heartbeat/heartbeats.ts";
 import type { Link } from "./link/link.ts";
 import type { Peer } from "./peer.ts";
-import { ALL_PARTITIONS, PartitionSet } from "./placement/partition_set.ts";
+import { PartitionSet } from "./placement/partition_set.ts";
 import type { RequestCoordinator } from "./request_coordinator.ts";
 
 /** The timeout of `GetActivity`. It is long, because the member of interest may be overloaded. */
@@ -126,27 +126,21 @@ export class NodeStatus {
 
   /** This node's problems with its disk, its clock, its peers and rebalancing. */
   async issues(): Promise<Issue[]> {
+    const { map, placement, maintenance, clockSync } = this.#context;
     const local = await localIssues(this.#context);
     const others = this.#options.otherIssues?.() ?? [];
     const isExplained = ({ code, member }: Issue) =>
       code === "peer-unreachable" && others.some((other) => other.member === member);
 
+    // Report the writes that a restarted node has missed, which a rolling restart waits for.
+    const isCatchingUp = !maintenance.hasCaughtUp && !placement.states.lagging.isEmpty;
     return [
-      ...this.#catchUpIssues(),
+      ...(isCatchingUp ? [catchingUpIssue(maintenance.partitionsBehind, map.recordCount)] : []),
       ...others,
-      ...this.#context.maintenance.issues.filter((issue) => !isExplained(issue)),
+      ...maintenance.issues.filter((issue) => !isExplained(issue)),
       ...local,
-      ...this.#context.clockSync.issues,
+      ...clockSync.issues,
     ];
-  }
-
-  /** Reports the writes that a restarted node has missed, which a rolling restart waits for. */
-  #catchUpIssues(): Issue[] {
-    const { map, placement, maintenance } = this.#context;
-    const isLagging = (partition: number) => placement.states.stateOf(partition) === "lagging";
-    return !maintenance.hasCaughtUp && ALL_PARTITIONS.some(isLagging)
-      ? [catchingUpIssue(maintenance.partitionsBehind, map.recordCount)]
-      : [];
   }
 
   /** The version of a key on each of its replicas. */

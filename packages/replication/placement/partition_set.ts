@@ -56,7 +56,7 @@ export class PartitionSet {
   }
 
   toArray(): number[] {
-    return ALL_PARTITIONS.filter((partition) => this.has(partition));
+    return this.isEmpty ? [] : ALL_PARTITIONS.filter((partition) => this.has(partition));
   }
 
   /** Returns the bitmap itself, which the caller must not modify. */

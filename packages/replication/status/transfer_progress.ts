@@ -63,10 +63,10 @@ export class TransferProgress {
   /** Updates the tasks from the states of the partitions. */
   startCycle(): void {
     this.#period.hasNewCycle = true;
-    const pending = ALL_PARTITIONS.filter((partition) => this.#kindOf(partition) !== undefined);
+    const byKind = Map.groupBy(ALL_PARTITIONS, (partition) => this.#kindOf(partition));
 
     for (const kind of PARTITION_KINDS) {
-      const partitions = new Set(pending.filter((partition) => this.#kindOf(partition) === kind));
+      const partitions = new Set(byKind.get(kind));
       const previous = this.#pending.get(kind);
       const finished = [...(previous?.partitions ?? [])].filter((each) => !partitions.has(each));
       if (finished.length > 0) {
