@@ -35,8 +35,6 @@ import {
 } from "../rpc/transport.ts";
 import { callPeer, paced, type Session, shouldPull } from "./session.ts";
 
-type Direction = "pulled" | "pushed";
-
 /** The range of one page of versions. */
 interface Page {
   buckets: number[];
@@ -81,7 +79,7 @@ async function repairPage(
   request: Page,
   response: RpcResponse<"ListVersions">,
 ): Promise<void> {
-  const { map, outcomeOf } = session;
+  const { map, inbound, outcomeOf } = session;
   const { versions, tombstones } = response;
   const newerOnPeer = new Map(
     [...versions, ...tombstones].map(({ key, version }) => [key, version]),
@@ -115,30 +113,22 @@ async function repairPage(
   for (const slice of chunksOf(tombstones.filter(isWanted), MAX_MESSAGE_ENTRIES)) {
     await storePulled(session, slice);
   }
-  await moveValues(session, "pulled", versions.filter(isWanted));
+  await moveValues(session, versions.filter(isWanted), {
+    offer: (offered) => inbound.offer(offered),
+    send: (keys) => pullValues(session, keys).finally(() => inbound.release(keys)),
+  });
 }
 
 async function moveValues(
   session: Session,
-  direction: Direction,
   values: KeyVersion[],
+  { offer, send }: Pick<ValueTransfer, "offer" | "send">,
 ): Promise<void> {
-  const { inbound, signal } = session;
-  const { offer, send }: Pick<ValueTransfer, "offer" | "send"> =
-    direction === "pulled"
-      ? {
-          offer: (request) => inbound.offer(request),
-          send: (keys) => pullValues(session, keys).finally(() => inbound.release(keys)),
-        }
-      : {
-          offer: (request) => callPeer(session, "Offer", request),
-          send: (keys) => pushValues(session, keys),
-        };
-
   // Offer the values first, so that none is transferred by two senders at once. Skip the offer in a
   // drain or a shutdown, which cannot wait for another sender to finish.
   const canWait = session.priority === "paced";
-  const claimed = await transferValues(values, { send, signal, ...(canWait && { offer }) });
+  const transfer = { send, signal: session.signal, ...(canWait && { offer }) };
+  const claimed = await transferValues(values, transfer);
   claimed.forEach(({ key }) => session.unfinished.add(partitionOf(key)));
 }
 
@@ -204,7 +194,10 @@ async function push(session: Session, headers: EntryHeader[]): Promise<void> {
         values.push(header);
       }
     }
-    await moveValues(session, "pushed", values);
+    await moveValues(session, values, {
+      offer: (offered) => callPeer(session, "Offer", offered),
+      send: (keys) => pushValues(session, keys),
+    });
   }
 }
 
@@ -274,7 +267,7 @@ function leaveUnsettled({ unreadable }: Session, key: string): void {
 /** Records that `count` of the entries have changed a store. */
 function recordRepair(
   { outcomeOf, events }: Session,
-  direction: Direction,
+  direction: "pulled" | "pushed",
   entries: Entry[],
   count: number,
 ): void {

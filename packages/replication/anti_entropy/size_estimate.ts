@@ -22,29 +22,22 @@ export function estimateSize(
   { map, placement: { states } }: ReplicaContext,
   response: RpcResponse<"GetDigests">,
 ): SizeEstimate {
-  const peerKeys = response.keyCount;
-  const registeredCount = states.registered.size;
-  const bootstrapping = states.registered
-    .toArray()
-    .filter((partition) => !states.isInSync(partition));
-  const bootstrapCount = bootstrapping.length;
+  const { registered, purging } = states;
+  const bootstrapping = registered.toArray().filter((partition) => !states.isInSync(partition));
   const peerPartitions = Math.max(inSyncPartitionsOf(response).size, 1);
-  const keysPerPartition = peerKeys / peerPartitions;
-  const tombstonesPerPartition = response.tombstoneCount / peerPartitions;
-  const shortfall =
-    keysPerPartition * (registeredCount + states.purging.length) - valueRowCount(map);
-  const bySize = Math.min(shortfall, keysPerPartition * bootstrapCount);
+  const keysPerPartition = response.keyCount / peerPartitions;
+  const shortfall = keysPerPartition * (registered.size + purging.length) - valueRowCount(map);
+  const bySize = Math.min(shortfall, keysPerPartition * bootstrapping.length);
   // Also estimate from the empty buckets. When both nodes take over a lost member's partitions, the
   // peer lacks as much as this node, so their sizes show no shortfall.
   const byBuckets = estimateFromEmptyBuckets(map, bootstrapping, keysPerPartition);
   const missingKeys = Math.max(bySize, byBuckets, 0);
-  const missingKeysPerPartition = missingKeys / Math.max(bootstrapCount, 1);
   return {
-    peerKeys,
+    peerKeys: response.keyCount,
     keysPerPartition,
-    tombstonesPerPartition,
+    tombstonesPerPartition: response.tombstoneCount / peerPartitions,
     missingKeys,
-    missingKeysPerPartition,
+    missingKeysPerPartition: missingKeys / Math.max(bootstrapping.length, 1),
   };
 }
 
