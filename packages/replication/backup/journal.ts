@@ -15,13 +15,7 @@
 // ended before its pull. Its journal then grows with the duration of the backup, and no further.
 import { type ConsistencyLevel, DndError } from "@dnd/api";
 import { sleep } from "@dnd/async";
-import {
-  type Decision,
-  type JournalPage,
-  type Messages,
-  PARTITION_COUNT,
-  type RpcResponse,
-} from "@dnd/protocol";
+import type { Decision, JournalPage, Messages, RpcResponse } from "@dnd/protocol";
 import type { NodeContext } from "../context.ts";
 import { needsQuorum, requiredResponses } from "../coordinator/exchange/levels.ts";
 import { StrictReplicas } from "../coordinator/strict_replicas.ts";
@@ -31,10 +25,10 @@ import { gapLeftBy, PIN_MARGIN_MS } from "../paxos/shrinking.ts";
 import { decodeDecision, entriesOf, findOutcome } from "../paxos/transaction.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
 import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
-import type { PartitionSet } from "../placement/partition_set.ts";
+import { ALL_PARTITIONS, type PartitionSet } from "../placement/partition_set.ts";
 import { listEndedRecords, listRecords } from "../replica/record_page.ts";
 import { toEntry } from "../replica/replica.ts";
-import { BackupPin } from "./pin.ts";
+import { type BackupPin, placePin } from "./pin.ts";
 
 /**
  * How far a journal reaches back. A record is kept for two lifetimes of its ballot, and its
@@ -64,7 +58,7 @@ type Listing = RpcResponse<"ListRecords"> & { memberId: string; covered: Partiti
 
 export async function beginJournal(context: NodeContext): Promise<EndedRecords> {
   // Place the pin first. Listing can take long, and records would shrink meanwhile.
-  const pin = await BackupPin.place(context);
+  const pin = await placePin(context);
   const release = () => pin?.release();
   try {
     return Object.assign(await listEndedRecords(context), { pin, [Symbol.dispose]: release });
@@ -190,17 +184,16 @@ async function listOnQuorums(
 }
 
 function hasQuorums({ placement }: NodeContext, listings: readonly Listing[]): boolean {
-  for (let partition = 0; partition < PARTITION_COUNT; partition++) {
-    const responses = new Map(
-      listings.map(({ memberId, covered }) => [memberId, { isInSync: covered.has(partition) }]),
-    );
+  const coverage = new Map(listings.map(({ memberId, covered }) => [memberId, covered]));
+  return ALL_PARTITIONS.every((partition) => {
+    const responseOf = (id: string) => {
+      const covered = coverage.get(id);
+      return covered && { isInSync: covered.has(partition) };
+    };
     const registered = placement.routingTable.replicasOf(partition);
-    const counts = countReplicas({ registered, responseOf: (id) => responses.get(id) });
-    if (!isQuorum(counts, requiredResponses(placement, "quorum", partition))) {
-      return false;
-    }
-  }
-  return true;
+    const required = requiredResponses(placement, "quorum", partition);
+    return isQuorum(countReplicas({ registered, responseOf }), required);
+  });
 }
 
 /** Returns the decisions of those transactions that are committed. */
