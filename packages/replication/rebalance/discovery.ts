@@ -34,8 +34,21 @@ export class Discovery {
    * too, this node starts a new one.
    */
   async recoverRoutingTable(signal: AbortSignal): Promise<void> {
-    const { map, placement } = this.#context;
-    const responders = await this.#syncRoutingTables(signal);
+    const { map, placement, rpc, events } = this.#context;
+    const responders = new Set<string>();
+    for (const peer of placement.livePeers) {
+      if (placement.hasJoined) {
+        return;
+      }
+      try {
+        await rpc.to(peer).syncRoutingTable(signal);
+        responders.add(peer.id);
+      } catch (error) {
+        if (!signal.aborted) {
+          events.emit("syncFailure", { peer, error: error as Error });
+        }
+      }
+    }
     if (placement.hasJoined || !this.isComplete) {
       return;
     }
@@ -47,26 +60,5 @@ export class Discovery {
     if (allResponded) {
       placement.setReplicationFactor(this.#replicationFactor, map.clock.now());
     }
-  }
-
-  /** Asks the peers until one knows the replication factor. Returns the ids that responded. */
-  async #syncRoutingTables(signal: AbortSignal): Promise<Set<string>> {
-    const { placement, rpc, events } = this.#context;
-    const responders = new Set<string>();
-
-    for (const peer of placement.livePeers) {
-      if (placement.hasJoined) {
-        break;
-      }
-      try {
-        await rpc.to(peer).syncRoutingTable(signal);
-        responders.add(peer.id);
-      } catch (error) {
-        if (!signal.aborted) {
-          events.emit("syncFailure", { peer, error: error as Error });
-        }
-      }
-    }
-    return responders;
   }
 }

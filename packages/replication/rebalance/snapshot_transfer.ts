@@ -140,7 +140,7 @@ export class SnapshotTransfer {
 
   async #install(
     snapshot: IncomingSnapshot,
-    options: InstallOptions,
+    { betweenCycles, onInstalled }: InstallOptions,
   ): Promise<{ pauseMs: number }> {
     const { map, tasks } = this.#context;
     const { recordCount, partitionCount } = this.#source;
@@ -160,29 +160,19 @@ export class SnapshotTransfer {
       const prepared = new Set(this.#partitions);
       await snapshot.prepare(prepared, onProgress);
 
-      const result = await options.betweenCycles(() =>
-        this.#tryInstall(snapshot, prepared, options),
-      );
+      const result = await betweenCycles(async () => {
+        this.#revalidate();
+        if (this.#hasDroppedAny(prepared)) {
+          return undefined;
+        }
+        const installed = await snapshot.install(() => this.#confirmInstall(snapshot, prepared));
+        onInstalled(prepared);
+        return installed;
+      });
       if (result !== undefined) {
         return result;
       }
     }
-  }
-
-  /** Installs the snapshot, or returns undefined if it must be prepared for fewer partitions. */
-  async #tryInstall(
-    snapshot: IncomingSnapshot,
-    partitions: ReadonlySet<number>,
-    { onInstalled }: InstallOptions,
-  ): Promise<{ pauseMs: number } | undefined> {
-    this.#revalidate();
-    if (this.#hasDroppedAny(partitions)) {
-      return undefined;
-    }
-
-    const result = await snapshot.install(() => this.#confirmInstall(snapshot, partitions));
-    onInstalled(partitions);
-    return result;
   }
 
   /** Runs just before the store swaps its files. Throwing here leaves the store unchanged. */

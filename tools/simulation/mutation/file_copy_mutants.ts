@@ -77,7 +77,7 @@ export const FILE_COPY_MUTANTS: Record<string, Mutant> = {
   },
   "files: a copy pass follows": {
     file: TRANSFER,
-    original: "onInstalled(partitions);",
+    original: "onInstalled(prepared);",
     replacement: "",
     caughtBy: "files-before-sessions",
   },
