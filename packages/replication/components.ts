@@ -120,8 +120,10 @@ async function readStored(
   key: string,
   signal: AbortSignal,
 ): Promise<Entry | undefined> {
+  const { quarantine } = context;
   const work = () => read(context, key, "value", { level: "quorum", signal });
-  const { record } = await context.quarantine.guard(work, { isReadOnly: true });
+  const { record } = await quarantine.guard(work);
+  quarantine.checkCurrent();
   return record && toEntry(record);
 }
 

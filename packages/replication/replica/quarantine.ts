@@ -190,17 +190,10 @@ export class Quarantine {
    *
    * @throws {DndError} `not-ready` if the store is outdated
    */
-  async guard<T>(
-    read: () => Promise<T>,
-    { isReadOnly = false }: { isReadOnly?: boolean } = {},
-  ): Promise<T> {
+  async guard<T>(work: () => Promise<T>): Promise<T> {
     this.beginWork();
     try {
-      const result = await read();
-      if (isReadOnly) {
-        this.checkCurrent();
-      }
-      return result;
+      return await work();
     } finally {
       this.endWork();
     }
@@ -267,18 +260,14 @@ export class Quarantine {
     const startedAt = this.#startTime();
     const lastInMajorityAt = this.#lastInMajorityAt ?? startedAt;
     const absentMs = clock.now() - lastInMajorityAt;
-    if (absentMs < TOMBSTONE_GRACE_MS - MERGE_MARGIN_MS) {
-      this.#isRejoining = false;
-      this.#events.emit("rejoin", { absentMs });
-      return;
+    if (absentMs >= TOMBSTONE_GRACE_MS - MERGE_MARGIN_MS) {
+      // Quarantine only the entries from before the cutoff, so that new writes stay. For a node
+      // that was down, the cutoff is its start. For one that was paused or cut off, and has kept
+      // running, it is when the node was last in a majority.
+      const cutoff = Math.max(startedAt, lastInMajorityAt);
+      await this.#moveEntriesBefore(cutoff);
+      this.#lastInMajorityAt = clock.now();
     }
-
-    // Quarantine only the entries from before the cutoff, so that new writes stay. For a node that
-    // was down, the cutoff is its start. For one that was paused or cut off, and has kept running,
-    // it is when the node was last in a majority.
-    const cutoff = Math.max(startedAt, lastInMajorityAt);
-    await this.#moveEntriesBefore(cutoff);
-    this.#lastInMajorityAt = clock.now();
     this.#isRejoining = false;
     this.#events.emit("rejoin", { absentMs });
   }

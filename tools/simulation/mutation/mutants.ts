@@ -716,14 +716,14 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   // Quarantine
   "a member merges its data however long it was absent": {
     file: "replication/replica/quarantine.ts",
-    original: "absentMs < TOMBSTONE_GRACE_MS - MERGE_MARGIN_MS",
-    replacement: "true",
+    original: "absentMs >= TOMBSTONE_GRACE_MS - MERGE_MARGIN_MS",
+    replacement: "false",
     caughtBy: "return-after-grace-period",
   },
   "a member quarantines its data however briefly it was absent": {
     file: "replication/replica/quarantine.ts",
-    original: "absentMs < TOMBSTONE_GRACE_MS - MERGE_MARGIN_MS",
-    replacement: "false",
+    original: "absentMs >= TOMBSTONE_GRACE_MS - MERGE_MARGIN_MS",
+    replacement: "true",
     caughtBy: "forgotten-replicas-return",
   },
   "the RPCs of a departed member are accepted": {
