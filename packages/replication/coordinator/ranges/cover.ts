@@ -11,9 +11,11 @@
 // for it. Asking for fewer would wrongly shrink the quorum.
 import { DndError } from "@dnd/api";
 import { deliver, performance } from "@dnd/async";
+import type { ReplicaStatus } from "@dnd/protocol";
 import { type NodeContext, replicaOf } from "../../context.ts";
 import { displayName, type Peer } from "../../peer.ts";
 import { gatherResponses } from "../../peers/gather_responses.ts";
+import { inSyncPartitionsOf } from "../../peers/remote_replica.ts";
 import { ALL_PARTITIONS, type PartitionSet } from "../../placement/partition_set.ts";
 import {
   type Consistency,
@@ -30,7 +32,7 @@ const HEDGE_DELAY_MS = 250;
 /** The same for background work, whose pages wait for the pacer of each member. */
 const PACED_HEDGE_DELAY_MS = 1_000;
 
-interface Page {
+export interface Page {
   /** The partitions for which the member was in sync while it read the page. */
   covered: PartitionSet;
 }
@@ -82,6 +84,13 @@ export function cover<P extends Page>(
   request: CoverRequest<P>,
 ): Promise<Coverage<P>> {
   return new Cover(context, consistency, request).run();
+}
+
+/** Turns a member's response into a page. */
+export function withCoverage<R extends { status?: ReplicaStatus | undefined }>(
+  response: R,
+): R & Page {
+  return { ...response, covered: inSyncPartitionsOf(response) };
 }
 
 class Cover<P extends Page> {
@@ -245,11 +254,9 @@ class Cover<P extends Page> {
 
   /** Requests a member's page, unless a request is in flight. */
   #ask(memberId: string): Promise<MemberPage<P>> {
-    const page =
-      this.#pending.get(memberId) ??
-      this.#read(memberId).finally(() => this.#pending.delete(memberId));
-    this.#pending.set(memberId, page);
-    return page;
+    return this.#pending.getOrInsertComputed(memberId, () =>
+      this.#read(memberId).finally(() => this.#pending.delete(memberId)),
+    );
   }
 
   async #read(memberId: string): Promise<MemberPage<P>> {

@@ -13,7 +13,6 @@ import { type ListedEntry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../../context.ts";
 import type { Peer } from "../../peer.ts";
 import { gatherResponses } from "../../peers/gather_responses.ts";
-import { inSyncPartitionsOf } from "../../peers/remote_replica.ts";
 import { EVERY_PARTITION, PartitionSet } from "../../placement/partition_set.ts";
 import {
   commonPrefixOf,
@@ -26,7 +25,7 @@ import {
 import { toClientEntry, toEntry, valueSizeOf } from "../../replica/replica.ts";
 import { MAX_MESSAGE_BYTES } from "../../rpc/transport.ts";
 import type { Consistency } from "../exchange/levels.ts";
-import { cover, type Coverage } from "./cover.ts";
+import { cover, type Coverage, withCoverage } from "./cover.ts";
 import { readDisputed } from "./disputed.ts";
 
 /**
@@ -277,12 +276,6 @@ async function listRemote(
 ): Promise<PartialList> {
   const replica = rpc.to(peer);
   await replica.awaitPendingWrites();
-  const response = await replica.call("List", {
-    ...request,
-    priority,
-    partitions: partitions.toBytes(),
-  });
-
-  const { entries, nextCursor } = response;
-  return { entries, nextCursor, covered: inSyncPartitionsOf(response) };
+  const message = { ...request, priority, partitions: partitions.toBytes() };
+  return withCoverage(await replica.call("List", message));
 }

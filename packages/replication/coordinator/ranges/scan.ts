@@ -9,20 +9,17 @@
 import { DndError, MAX_KEY_BYTES } from "@dnd/api";
 import { partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../../context.ts";
-import type { Peer } from "../../peer.ts";
-import { inSyncPartitionsOf } from "../../peers/remote_replica.ts";
 import { MAX_PAGE_ENTRIES } from "../../replica/list_page.ts";
 import {
   END_POSITION,
   PageBuilder,
   pageLimit,
   partitionAt,
-  type ReplicaPage,
   scanLocal,
   type ScanRequest,
 } from "../../replica/scan_page.ts";
 import type { Consistency } from "../exchange/levels.ts";
-import { cover } from "./cover.ts";
+import { cover, withCoverage } from "./cover.ts";
 import { readDisputed } from "./disputed.ts";
 
 /**
@@ -58,7 +55,7 @@ export async function scan(
     async readPage(source) {
       const page = await (source.kind === "local"
         ? scanLocal(context, request)
-        : scanRemote(context, source.peer, request));
+        : context.rpc.to(source.peer).call("Scan", request).then(withCoverage));
       end = Math.min(end, page.end);
       return page;
     },
@@ -108,13 +105,4 @@ function toPageRequest({ map }: NodeContext, request: ScanRequest): ScanRequest 
   const isSparse = map.recordCount > SPARSE_ROWS_PER_VALUE * Math.max(map.size, MAX_PAGE_ENTRIES);
   const limit = isSparse ? MAX_PAGE_ENTRIES : pageLimit(count);
   return { ...request, position: Math.max(0, position), count: limit };
-}
-
-async function scanRemote(
-  { rpc }: NodeContext,
-  peer: Peer,
-  request: ScanRequest,
-): Promise<ReplicaPage> {
-  const response = await rpc.to(peer).call("Scan", request);
-  return { keys: response.keys, end: response.end, covered: inSyncPartitionsOf(response) };
 }
