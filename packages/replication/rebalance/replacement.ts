@@ -22,8 +22,8 @@ import { performance } from "@dnd/async";
 import type { NodeContext } from "../context.ts";
 import type { Heartbeats } from "../heartbeat/heartbeats.ts";
 import { displayName, type Peer } from "../peer.ts";
-import { fetchStatuses } from "../peers/peer_status.ts";
-import { PartitionSet } from "../placement/partition_set.ts";
+import { fetchStatuses, toMemberReplicas } from "../peers/peer_status.ts";
+import type { PartitionSet } from "../placement/partition_set.ts";
 
 /** How often a blocked replacement is checked again. */
 const RECHECK_INTERVAL_MS = 2_000;
@@ -43,7 +43,7 @@ export interface ReplacementOptions {
 }
 
 /** The partitions for which each reachable member is in sync, by member id. */
-type Census = ReadonlyMap<string, PartitionSet>;
+type Census = ReadonlyMap<string, { inSync: PartitionSet }>;
 
 export class ReplacementMonitor {
   readonly #context: NodeContext;
@@ -130,7 +130,7 @@ export class ReplacementMonitor {
     }
 
     this.#nextCheckAt = performance.now() + RECHECK_INTERVAL_MS;
-    if (this.#findReplaceable(this.#reportedCensus()) === undefined) {
+    if (this.#findReplaceable(this.#heartbeats.reachableMembers()) === undefined) {
       return;
     }
 
@@ -172,7 +172,7 @@ export class ReplacementMonitor {
     const { placement } = this.#context;
     if (
       this.#orphanedIds().length === 0 ||
-      this.#findClearable(this.#reportedCensus()).length === 0
+      this.#findClearable(this.#heartbeats.reachableMembers()).length === 0
     ) {
       return;
     }
@@ -231,16 +231,11 @@ export class ReplacementMonitor {
     );
   }
 
-  #reportedCensus(): Census {
-    const members = [...this.#heartbeats.reachableMembers()];
-    return new Map(members.map(([id, { inSync }]) => [id, inSync]));
-  }
-
   async #takeCensus(): Promise<Census> {
     const { placement } = this.#context;
-    const census = new Map([[placement.self.id, placement.states.inSync]]);
+    const census = new Map([[placement.self.id, { inSync: placement.states.inSync }]]);
     for (const [id, status] of await fetchStatuses(this.#context)) {
-      census.set(id, PartitionSet.fromBytes(status.inSyncPartitions));
+      census.set(id, toMemberReplicas(status));
     }
     return census;
   }
@@ -286,7 +281,7 @@ export class ReplacementMonitor {
   #countReplicas(partition: number, census: Census, ignoredIds = new Set<string>()) {
     const registered = this.#context.placement.routingTable.replicasOf(partition);
     const replicaIds = registered.filter((id) => !ignoredIds.has(id));
-    const inSync = replicaIds.filter((id) => census.get(id)?.has(partition) === true).length;
+    const inSync = replicaIds.filter((id) => census.get(id)?.inSync.has(partition)).length;
     const silent = replicaIds.filter((id) => !census.has(id)).length;
     return { inSync, silent };
   }

@@ -78,7 +78,7 @@ export class SnapshotSource {
     const covered = trackCoverage(placement);
     let stream: SnapshotStream;
     try {
-      // Skip the row check. The receiver runs it in any case, because an older source does not.
+      // Skip the row check. The receiver runs it in any case.
       stream = await map.streamSnapshot({ checksRows: false });
       stream.signal.throwIfAborted();
     } catch (error) {

@@ -890,7 +890,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "heartbeats: a blocked replacement keeps asking every member": {
     file: "replication/rebalance/replacement.ts",
-    original: "this.#findReplaceable(this.#reportedCensus()) === undefined",
+    original: "this.#findReplaceable(this.#heartbeats.reachableMembers()) === undefined",
     replacement: "false",
     caughtBy: "blocked-replacement-is-quiet",
   },
