@@ -12,9 +12,8 @@ describe("ProposalShrinker", () => {
   it("retries only once a second while it cannot rule out a pin", async () => {
     await using cluster = await StaticCluster.create(1);
     const { clock } = cluster.node(0).map;
-    const replicasFor = mock.fn((): StrictReplicas => {
-      throw new Error("No majority is reachable");
-    });
+    const lookUp = mock.fn(() => Promise.reject(new Error("No majority is reachable")));
+    const replicasFor = () => ({ lookUp }) as unknown as StrictReplicas;
     const shrinker = new ProposalShrinker({ clock, replicasFor });
 
     const ballot = nextVersion(clock.now());
@@ -22,6 +21,6 @@ describe("ProposalShrinker", () => {
     await sleep(2_500);
     shrinker.close();
 
-    expect(replicasFor.mock.callCount()).to.equal(3);
+    expect(lookUp.mock.callCount()).to.equal(3);
   });
 });

@@ -67,7 +67,7 @@ export async function assertRegistersShrink(
   }
 }
 
-export async function hasLargeRegister(nodes: readonly SimulatedNode[]): Promise<boolean> {
+async function hasLargeRegister(nodes: readonly SimulatedNode[]): Promise<boolean> {
   const registers = await Promise.all(nodes.filter(({ isUp }) => isUp).map(registersOf));
   return registers.flat().some(({ value }) => (value?.length ?? 0) > MAX_SHRUNKEN_BYTES);
 }
