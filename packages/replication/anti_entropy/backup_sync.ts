@@ -35,8 +35,8 @@ export class BackupSync {
   readonly #epoch: number;
   /** For each covered partition, the members that were pulled from or found out of sync. */
   readonly #responses = new Map<number, Map<string, ReplicaResponse>>();
-  /** For each partition, the replicas that it had when its responses were requested. */
-  readonly #replicaIds = new Map<number, readonly string[]>();
+  /** For each partition, the routing table's `changeCount` when its responses were requested. */
+  readonly #askedAt = new Map<number, number>();
 
   constructor(context: NodeContext) {
     const { states, self } = context.placement;
@@ -149,11 +149,10 @@ export class BackupSync {
    */
   #discardStaleResponses(partition: number): void {
     const { routingTable, self } = this.#context.placement;
-    const replicaIds = routingTable.replicasOf(partition);
-    if (this.#replicaIds.get(partition)?.some((id) => !replicaIds.includes(id))) {
+    if (routingTable.wasReleasedSince(partition, this.#askedAt.get(partition) ?? Infinity)) {
       this.#responses.set(partition, new Map([[self.id, { isInSync: true }]]));
     }
-    this.#replicaIds.set(partition, replicaIds);
+    this.#askedAt.set(partition, routingTable.changeCount);
   }
 
   #hasQuorum(partition: number, r: ConsistencyLevel): boolean {
