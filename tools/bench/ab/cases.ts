@@ -18,6 +18,8 @@ const LIMITER_SCRIPT = `
   return count`;
 const LIMITER_WINDOW_MS = 3_600_000;
 
+const KEYS_PER_PREFIX = 300;
+
 type Rotation = readonly (typeof MIX)[number][];
 
 export interface Connections {
@@ -50,6 +52,23 @@ const DND_CASES: readonly DndCase[] = [
     name: "client-increment",
     requestsPerPut: 0.5,
     connect: (target) => withClient(target, incrementOwnKey),
+  },
+  {
+    name: "client-transaction",
+    requestsPerPut: 0.2,
+    connect: (target) => withClient(target, putThreeKeys),
+  },
+  {
+    name: "client-put-and-delete-prefix",
+    requestsPerPut: 0,
+    concurrency: 1,
+    connect: (target) => withClient(target, putAndDeletePrefix),
+  },
+  {
+    name: "client-lone-get",
+    requestsPerPut: 1,
+    concurrency: 1,
+    connect: (target) => withClient(target, getSession),
   },
   {
     name: "client-hot-key",
@@ -175,6 +194,22 @@ async function getSession(client: Client, index: number): Promise<void> {
 
 function incrementOwnKey(client: Client, index: number): Promise<unknown> {
   return client.increment(`counter/${index}`, { w: "quorum" });
+}
+
+function putThreeKeys(client: Client, index: number): Promise<unknown> {
+  return client.transaction(putsOf(`order/${index}/`, 3), { w: "quorum" });
+}
+
+/** A prefix must have keys for its delete to write anything. */
+async function putAndDeletePrefix(client: Client, index: number): Promise<void> {
+  const prefix = `folder/${index}/`;
+  await client.batch(putsOf(prefix, KEYS_PER_PREFIX), { w: "quorum" });
+  const deletedCount = await client.deletePrefix(prefix, { w: "quorum" });
+  check(deletedCount === KEYS_PER_PREFIX, "wrong count", prefix);
+}
+
+function putsOf(prefix: string, length: number): { op: "put"; key: string; value: number }[] {
+  return Array.from({ length }, (_, at) => ({ op: "put", key: prefix + at, value: at }));
 }
 
 function incrementHotKey(client: Client): Promise<unknown> {
