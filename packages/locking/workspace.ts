@@ -139,8 +139,10 @@ export class Workspace {
     return item && (decodeItem(item, options) as ItemWithValue<T>);
   }
 
-  async #list(options: TransactionListOptions, protection: { guard: string }) {
-    checkListOptions(options, protection);
+  async #list(given: TransactionListOptions, protection: { guard: string }) {
+    checkListOptions(given, protection);
+    // Copy the options, because the function may change them for its next list.
+    const options = { ...given };
     const { guard } = protection;
     checkKeyText(guard);
     this.#checkIsOpen(guard);
@@ -156,7 +158,7 @@ export class Workspace {
     // Read the guard first. In the other order, a transaction could change the range and the guard
     // between the two reads, and the check would pass.
     this.#guards.set(guard, await this.#readAndRecord(guard));
-    this.#lists.push({ guard, range: { ...options } });
+    this.#lists.push({ guard, range: options });
 
     const page = await listWithOwnWrites(options, {
       writtenKeys: new Set(this.writes.map(({ key }) => key)),

@@ -7,9 +7,9 @@ describe("Workspace", () => {
 
     const result = await workspace.run(async (tx) => {
       const range = { prefix: "desks/" };
-      await tx.list(range, { guard: "guards/desks" });
+      const desks = tx.list(range, { guard: "guards/desks" });
       range.prefix = "rooms/";
-      await tx.list(range, { guard: "guards/rooms" });
+      await Promise.all([desks, tx.list(range, { guard: "guards/rooms" })]);
       tx.put("desks/1", true);
       tx.delete("guards/desks");
     });
