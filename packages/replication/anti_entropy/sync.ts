@@ -77,6 +77,17 @@ export function isRefusedAfter(outcome: PartitionOutcome, wasRefused: boolean): 
   return outcome.status === "refused" || (wasRefused && !isResolved);
 }
 
+/** Updates the set of the partitions whose last repair a peer's full disk has refused. */
+export function trackRefusals(refused: Set<number>, { outcomes }: SyncResult): void {
+  outcomes.forEach((outcome, partition) => {
+    if (isRefusedAfter(outcome, refused.has(partition))) {
+      refused.add(partition);
+    } else {
+      refused.delete(partition);
+    }
+  });
+}
+
 /**
  * Reconciles this node's replicas with a peer's. Partitions for which the peer is not in sync are
  * never pushed, because the peer is bootstrapping them itself.
@@ -192,6 +203,7 @@ function tombstonesAsKeys({ tombstonesPerPartition }: SizeEstimate): number {
 /** Repairs partitions, and returns those that were not left to a later session. */
 async function repairPartitions(session: Session, partitions: number[]): Promise<number[]> {
   const { digests, peerDigests } = session;
+  const partitionDigests = digests.partitions;
   const inScope = (valuesOnly: boolean) => (partition: number) =>
     session.outcomeOf(partition).valuesOnly === valuesOnly;
 
@@ -199,14 +211,13 @@ async function repairPartitions(session: Session, partitions: number[]): Promise
   const empty = partitions
     .filter(inScope(false))
     .filter(
-      (partition) =>
-        digests.partitions[partition] === EMPTY_DIGEST && shouldPull(session, partition),
+      (partition) => partitionDigests[partition] === EMPTY_DIGEST && shouldPull(session, partition),
     );
   const unfinished = await fetchWhole(session, empty);
   const finished = partitions.filter((partition) => !unfinished.includes(partition));
 
   const differing = finished.filter(
-    (partition) => digests.partitions[partition] !== peerDigests[partition],
+    (partition) => partitionDigests[partition] !== peerDigests[partition],
   );
   if (differing.length > 0 && (await hasPendingHints(session))) {
     return [];

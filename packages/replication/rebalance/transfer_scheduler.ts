@@ -10,7 +10,7 @@
 // single cycle.
 import { performance } from "@dnd/async";
 import type { CyclePlan } from "../anti_entropy/scheduler.ts";
-import { isRefusedAfter, type SyncResult } from "../anti_entropy/sync.ts";
+import { type SyncResult, trackRefusals } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import { assess, type Attempt } from "./attempt.ts";
@@ -29,7 +29,7 @@ interface PartnerNews {
   lastSession: SyncResult | undefined;
   hasSessionFailed: boolean;
   /** The partitions whose last repair the peer's full disk has refused. */
-  refused: PartitionSet;
+  readonly refused: Set<number>;
   lastSessionAt: number;
 }
 
@@ -113,10 +113,7 @@ export class TransferScheduler {
       }
       if (session !== undefined) {
         partner.lastSession = session;
-        const refused = session.outcomes.flatMap((outcome, partition) =>
-          isRefusedAfter(outcome, partner.refused.has(partition)) ? partition : [],
-        );
-        partner.refused = PartitionSet.of(refused);
+        trackRefusals(partner.refused, session);
       }
     }
   }
@@ -204,7 +201,7 @@ export class TransferScheduler {
       this.#partners.set(id, {
         lastSession: undefined,
         hasSessionFailed: false,
-        refused: PartitionSet.of([]),
+        refused: new Set(),
         lastSessionAt: 0,
         ...previous.get(id),
         reportedInSync: report && PartitionSet.fromBytes(report.inSyncPartitions),
