@@ -60,7 +60,7 @@ const DND_CASES: readonly DndCase[] = [
   },
   {
     name: "client-put-and-delete-prefix",
-    requestsPerPut: 0,
+    requestsPerPut: 1 / KEYS_PER_PREFIX,
     concurrency: 1,
     connect: (target) => withClient(target, putAndDeletePrefix),
   },

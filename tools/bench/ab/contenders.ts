@@ -14,6 +14,8 @@ const NODE_NAMES = ["node1", "node2", "node3"];
 const FILL_TIMEOUT_MS = 3_600_000;
 /** A store whose keys do not fit into the cache never loads it. */
 const CACHE_LOAD_TIMEOUT_MS = 300_000;
+const CACHE_POLL_MS = 1_000;
+const COMPLETE_CACHE = /^dnd_cache_complete_ratio 1$/m;
 const CACHE_LOAD_TASK = /^dnd_task_backlog{kind="cache-load"}/m;
 
 export interface DndBuild {
@@ -89,14 +91,15 @@ async function startNodes(
   return nodes;
 }
 
-/** Waits until the nodes have loaded their caches, which would count as a cost of the first case. */
+/** Waits until the nodes have loaded their caches, or the first case would pay for that. */
 export async function waitForCaches(target: Target): Promise<void> {
-  for (const { client } of target.system === "dnd" ? target.nodes : []) {
-    const isLoaded = async () => {
-      await setTimeout(1000);
-      const metrics = await client.metrics();
-      return /^dnd_cache_complete_ratio 1$/m.test(metrics) && !CACHE_LOAD_TASK.test(metrics);
-    };
-    await becomesTrue(isLoaded, { timeoutMs: CACHE_LOAD_TIMEOUT_MS });
+  const nodes = target.system === "dnd" ? target.nodes : [];
+  const areLoaded = async () => {
+    await setTimeout(CACHE_POLL_MS);
+    const pages = await Promise.all(nodes.map(({ client }) => client.metrics()));
+    return pages.every((page) => COMPLETE_CACHE.test(page) && !CACHE_LOAD_TASK.test(page));
+  };
+  if (!(await becomesTrue(areLoaded, { timeoutMs: CACHE_LOAD_TIMEOUT_MS }))) {
+    console.log("The caches do not hold all keys, or are still loading. Measuring anyway");
   }
 }
