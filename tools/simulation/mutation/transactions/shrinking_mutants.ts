@@ -65,7 +65,7 @@ export const SHRINKING_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "shrinking: a pin is ignored": {
     file: SHRINKER,
-    original: "(await this.#mayBePinned(now))",
+    original: "await this.#mayBePinned(now)",
     replacement: "false",
     caughtBy: "backup-pins-records",
   },
