@@ -101,7 +101,8 @@ export function createSearch(entries: readonly SearchEntry[]): Search {
       .sort((a, b) => b.score - a.score)
       .map(({ entry }) => entry);
 
-    return [...new Set([...sectionsNamedBy(query, names), ...ranked])].slice(0, MAX_RESULTS);
+    const named = [...sectionsNamedBy(query, names), ...commandsBegunBy(query, entries)];
+    return [...new Set([...named, ...ranked])].slice(0, MAX_RESULTS);
   };
 }
 
@@ -116,6 +117,12 @@ function sectionsNamedBy(query: string, names: readonly Name[]): SearchEntry[] {
     })
     .sort((a, b) => a.start - b.start || b.length - a.length)
     .map(({ entry }) => entry);
+}
+
+/** Returns the commands whose name a query has begun, as `dnd stat` does. */
+function commandsBegunBy(query: string, entries: readonly SearchEntry[]): SearchEntry[] {
+  const typed = query.trim().toLowerCase();
+  return typed.startsWith("dnd ") ? entries.filter(({ title }) => title.startsWith(typed)) : [];
 }
 
 /** Writes `get()` and a lone `get` as `.get`, and adds the flag that a variable stands for. */
