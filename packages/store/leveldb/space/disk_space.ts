@@ -30,9 +30,9 @@ const RESERVE_STEP_BYTES = 4 * MIB;
 const MIN_OPEN_BYTES = 4 * MIB;
 
 /**
- * Measuring the free space for every commit is slow. A commit reuses a measurement that is younger
- * than `MAX_AGE_FOR_COMMIT_MS`, while it exceeds the bytes written since by `AMPLE_BYTES`. That
- * margin is for compactions and for other programs.
+ * Measuring the free space for every commit is slow. A commit reuses a measurement that showed more
+ * than `AMPLE_BYTES` and is younger than `MAX_AGE_FOR_COMMIT_MS`. Only a measurement grows the
+ * reserve, so it also ends once the store has written `RESERVE_STEP_BYTES`.
  */
 const AMPLE_BYTES = 1024 * MIB;
 const MAX_AGE_FOR_COMMIT_MS = 1_000;
@@ -55,8 +55,8 @@ export class DiskSpace {
   /** The size of the reserve file. Undefined if it is unknown. */
   #reserveBytes: number | undefined;
   readonly #resizes = new Semaphore(1);
-  /** The last measurement, minus what has been written since. */
-  #measurement: { availableBytes: number; measuredAt: number } | undefined;
+  #lastAmple: { availableBytes: number; measuredAt: number } | undefined;
+  #bytesSinceMeasurement = 0;
 
   constructor(directory: string, sizes: Sizes, isDatabaseClosed: () => boolean) {
     this.#sizes = sizes;
@@ -65,12 +65,12 @@ export class DiskSpace {
     this.#reserveFile = join(directory, RESERVE_FILE);
   }
 
-  /** The last measurement, if it leaves plenty of space and is recent enough for its user. */
+  /** The last measurement, if it showed plenty of space and is recent enough for its user. */
   recentAmpleBytes(user: "commit" | "background"): number | undefined {
-    const last = this.#measurement;
+    const last = this.#lastAmple;
     const maxAgeMs = user === "commit" ? MAX_AGE_FOR_COMMIT_MS : MAX_AGE_FOR_BACKGROUND_MS;
     const isRecent = last !== undefined && performance.now() - last.measuredAt < maxAgeMs;
-    return isRecent && last.availableBytes > AMPLE_BYTES ? last.availableBytes : undefined;
+    return isRecent ? last.availableBytes : undefined;
   }
 
   get estimatedDataBytes(): number {
@@ -79,8 +79,9 @@ export class DiskSpace {
 
   recordWrite(bytes: number): void {
     this.#estimatedDataBytes += bytes;
-    if (this.#measurement !== undefined) {
-      this.#measurement.availableBytes -= bytes;
+    this.#bytesSinceMeasurement += bytes;
+    if (this.#bytesSinceMeasurement >= RESERVE_STEP_BYTES) {
+      this.#lastAmple = undefined;
     }
   }
 
@@ -90,7 +91,7 @@ export class DiskSpace {
     this.#estimatedDataBytes = Math.min(Math.max(this.#estimatedDataBytes, bytes), maxBytes);
     if (isLogEmpty) {
       this.#peakDataBytes = bytes;
-      this.#measurement = undefined;
+      this.#lastAmple = undefined;
     }
   }
 
@@ -111,7 +112,9 @@ export class DiskSpace {
     }
 
     const availableBytes = Math.max(freeBytes - growthBytes - headroomBytes, 0);
-    this.#measurement = { availableBytes, measuredAt: performance.now() };
+    this.#bytesSinceMeasurement = 0;
+    this.#lastAmple =
+      availableBytes > AMPLE_BYTES ? { availableBytes, measuredAt: performance.now() } : undefined;
     return availableBytes;
   }
 

@@ -304,8 +304,10 @@ describeWithBothReadPaths("A map on a full disk @slow", () => {
     resize(16_000);
     const map = await VersionedMap.open(mapDirectory);
     const keys = numberedKeys(250);
-    for (const key of keys) {
-      await map.set(key, randomBytes(LARGE_VALUE_BYTES));
+    // Write in a few commits, so that the burst ends before a measurement of the disk has aged.
+    for (let start = 0; start < keys.length; start += 25) {
+      const values = keys.slice(start, start + 25);
+      await Promise.all(values.map((key) => map.set(key, randomBytes(LARGE_VALUE_BYTES))));
     }
     await map.close();
 
@@ -385,16 +387,16 @@ describeWithBothReadPaths("A map on a full disk @slow", () => {
     }
   });
 
-  it("counts its own writes against a measurement that commits reuse", async () => {
+  it("stops reusing a measurement once it has written enough for the reserve to grow", async () => {
     resize(16_000);
     mkdirSync(mapDirectory);
     const space = new DiskSpace(mapDirectory, sizesFor(0), () => false);
     const availableBytes = await space.measure();
 
     space.recordWrite(MIB);
-    expect(space.recentAmpleBytes("background")).to.equal(availableBytes - MIB);
+    expect(space.recentAmpleBytes("background")).to.equal(availableBytes);
 
-    space.recordWrite(availableBytes - 100 * MIB);
+    space.recordWrite(3 * MIB);
     expect(space.recentAmpleBytes("commit")).to.equal(undefined);
   });
 
