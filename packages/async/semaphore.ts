@@ -1,16 +1,8 @@
 import { offAbort, onAbort } from "./abort.ts";
-import { performance } from "./timers.ts";
-
-/**
- * Length alone cannot distinguish a burst, which should be absorbed, from overload. As in CoDel
- * (Nichols and Jacobson, "Controlling Queue Delay", 2012), the queue must also have this delay.
- */
-const OVERLOAD_DELAY_MS = 100;
 
 interface Waiter {
   weight: number;
   signal: AbortSignal | undefined;
-  queuedAt: number;
   start(): void;
   next?: Waiter | undefined;
 }
@@ -30,7 +22,6 @@ export class Semaphore {
   #firstWaiter: Waiter | undefined;
   #lastWaiter: Waiter | undefined;
   #waitingCount = 0;
-  #waitingWeight = 0;
   #used = 0;
 
   constructor(capacity: number) {
@@ -47,19 +38,8 @@ export class Semaphore {
     return this.#firstWaiter === undefined && this.#hasRoomFor(1);
   }
 
-  /** The total weight of the running tasks. */
-  get usedWeight(): number {
-    return this.#used;
-  }
-
   get waitingCount(): number {
     return this.#waitingCount;
-  }
-
-  /** Whether at least this much weight is waiting, and the oldest task has waited for 100 ms. */
-  isOverloaded(burstWeight: number): boolean {
-    const delayMs = this.#firstWaiter ? performance.now() - this.#firstWaiter.queuedAt : 0;
-    return this.#waitingWeight >= burstWeight && delayMs > OVERLOAD_DELAY_MS;
   }
 
   /**
@@ -100,7 +80,6 @@ export class Semaphore {
       const stopWaiting = () => {
         offAbort(signal, giveUp);
         this.#waitingCount--;
-        this.#waitingWeight -= weight;
       };
       const giveUp = () => {
         stopWaiting();
@@ -114,7 +93,7 @@ export class Semaphore {
       };
 
       onAbort(signal, giveUp);
-      this.#append({ weight, signal, start, queuedAt: performance.now() });
+      this.#append({ weight, signal, start });
       this.#startWaiters();
     });
   }
@@ -129,19 +108,6 @@ export class Semaphore {
     this.#startWaiters();
   }
 
-  /**
-   * Lets other tasks use a part of what the caller holds, while the caller waits. It gets that part
-   * back at once, even if the capacity is then exceeded.
-   */
-  async lend<T>(weight: number, wait: Promise<T>): Promise<T> {
-    this.release(weight);
-    try {
-      return await wait;
-    } finally {
-      this.overdraw(weight);
-    }
-  }
-
   #append(waiter: Waiter): void {
     if (this.#lastWaiter === undefined) {
       this.#firstWaiter = waiter;
@@ -150,7 +116,6 @@ export class Semaphore {
     }
     this.#lastWaiter = waiter;
     this.#waitingCount++;
-    this.#waitingWeight += waiter.weight;
   }
 
   #startWaiters(): void {

@@ -23,17 +23,6 @@ describe("Semaphore", () => {
     assert.deepEqual(totals, [4, 9, 20, 1]);
   });
 
-  it("lets another task use what a waiting one lends, and then takes it back", async () => {
-    const semaphore = new Semaphore(10);
-    assert(semaphore.tryAcquire(10));
-    assert(!semaphore.tryAcquire(5));
-
-    await semaphore.lend(5, semaphore.acquire({ weight: 5 }));
-    semaphore.release(5);
-
-    assert(!semaphore.tryAcquire(1));
-  });
-
   it("gives the turn of an aborted task to the next one", async () => {
     const semaphore = new Semaphore(10);
     const controller = new AbortController();

@@ -80,6 +80,7 @@ export {
   type ClientRequestOptions,
   type NetworkClient,
   REJECTIONS,
+  type ClientId,
   type RequestTrace,
 } from "./gate/client_request.ts";
 export { needsQuorum, strictLevel } from "./coordinator/exchange/levels.ts";

@@ -56,6 +56,8 @@ export interface KeyCount {
 
 /** The commands on whose behalf an operation runs, for a store that queues operations. */
 export interface Requester {
+  /** The same object for all operations of a connection, so that connections can take turns. */
+  connection?: object | undefined;
   /** When the oldest of the commands reached the server, by `performance.now()`. */
   receivedAt?: number | undefined;
   /** Call this whenever the operation leaves a queue. */

@@ -38,8 +38,9 @@ export interface Requester {
   readonly trace: RoundTrace | undefined;
   /** Is called when the command has stopped waiting. It throws to refuse the command. */
   start(): void;
-  /** Like `start`, before the command joins an overloaded queue. */
-  shedIfRetryable(): void;
+  /** These two decide how the round waits for its share of memory (gate/fair_queue.ts). */
+  readonly clientId: string | object | undefined;
+  joinQueue(queue: { isStanding: boolean }): number;
 }
 
 export interface RoundCommand extends PendingUpdate {
@@ -101,7 +102,7 @@ export class Rounds {
   /** Starts a round for the commands that their callers still want once their wait has ended. */
   #start(batch: Batch): Promise<BatchResults> {
     return this.#admit(batch, () =>
-      this.#decideRest(batch.commands, refusalsOf(batch, "start"), batch.signal),
+      this.#decideRest(batch.commands, refusalsOf(batch), batch.signal),
     );
   }
 
@@ -185,13 +186,10 @@ export class Rounds {
 }
 
 /** Asks the request of each command whether to go on. */
-export function refusalsOf(
-  { commands }: Batch,
-  question: "start" | "shedIfRetryable",
-): (Error | undefined)[] {
+function refusalsOf({ commands }: Batch): (Error | undefined)[] {
   return commands.map(({ requester }) => {
     try {
-      requester[question]();
+      requester.start();
       return undefined;
     } catch (error) {
       return error as Error;

@@ -1,3 +1,5 @@
+import { setTimerSource } from "@dnd/async";
+import { type Clock, install } from "@sinonjs/fake-timers";
 import type { Claim } from "./bulkhead.ts";
 import { ClientRequest } from "./client_request.ts";
 import { acquireFor, type ConcurrencyLimits, type OperationClass } from "./concurrency_limits.ts";
@@ -10,7 +12,11 @@ export async function runWithin<T>(
   options: Pick<Claim, "signal" | "isBlocked"> & { request?: ClientRequest },
 ): Promise<T> {
   const { request = new ClientRequest() } = options;
-  const share = limits.shareOf(operation, { ...options, inputBytes: operation.bytes }, request);
+  const share = limits.shareOf(
+    operation,
+    { ...options, request, inputBytes: operation.bytes },
+    request,
+  );
   try {
     if (!share.bulkhead.tryAcquire(share)) {
       await acquireFor(request, share);
@@ -19,4 +25,21 @@ export async function runWithin<T>(
   } finally {
     share.bulkhead.release(share);
   }
+}
+
+/** Gives each test of the enclosing suite a clock that only the test advances. */
+export function useVirtualTime(): { readonly clock: Clock } {
+  const fixture = {} as { clock: Clock };
+  beforeEach(() => {
+    setTimerSource(globalThis);
+    fixture.clock = install({
+      toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "performance"],
+      shouldClearNativeTimers: true,
+    });
+  });
+  afterEach(() => {
+    fixture.clock.uninstall();
+    setTimerSource();
+  });
+  return fixture;
 }

@@ -1,34 +1,35 @@
 // Admission control: excess requests are refused before they start, so that the accepted ones stay
-// fast.
+// fast. fair_queue.ts has the rule.
 //
-// A request starts only while the current event-loop iteration has not run for too long. Operations
-// on keys then go on to concurrency_limits.ts, which knows their size. Requests for a range of keys
+// A request starts only while the current event-loop iteration has not run for too long, so the
+// messages of peers and health checks, which pass no queue, never wait behind many. Operations on
+// keys then go on to concurrency_limits.ts, which knows their size. Requests for a range of keys
 // are limited here, by their queue, which bounds the memory of their pages.
 import type { BatchOptions, ConsistencyLevel, OperationKind } from "@dnd/api";
 import { nextIteration, performance, Semaphore, setImmediate, withTimeout } from "@dnd/async";
-import { type ClientRequest, REJECTIONS } from "./client_request.ts";
+import { type ClientId, type ClientRequest, REJECTIONS } from "./client_request.ts";
 import type { ConcurrencyLimits, OperationClass } from "./concurrency_limits.ts";
+import { FairQueue } from "./fair_queue.ts";
 
-/** How many requests of each queue may run at once, and how many may wait before it sheds load. */
-const QUEUES: Record<QueueName | KeyQueueName, { running: number; burst: number }> = {
+/** How many requests of each queue may run at once. */
+const QUEUES: Record<QueueName | KeyQueueName, number> = {
   /** Lists and scans, which ask every member, and so would wait for any that hangs. */
-  list: { running: 4, burst: 64 },
+  list: 4,
   /** Imports, which can take arbitrarily long. */
-  import: { running: 4, burst: 32 },
+  import: 4,
   /** Prefix deletes hold little memory, and a short one must not wait for a few long ones. */
-  delete: { running: 32, burst: 64 },
+  delete: 32,
   /** An import may be reading the output of an export, so a shared queue could deadlock. */
-  export: { running: 4, burst: 32 },
+  export: 4,
   /** Monitoring and administration, which ask every member and must work under overload. */
-  cluster: { running: 128, burst: Infinity },
+  cluster: 128,
   // Operations on one key are here only until they start, one at a time.
-  small: { running: 0, burst: 1024 },
-  large: { running: 0, burst: 64 },
-  backpressured: { running: 0, burst: Infinity },
+  small: 1,
+  large: 1,
 };
 
 export type QueueName = "list" | "import" | "delete" | "export" | "cluster";
-type KeyQueueName = "small" | "large" | "backpressured";
+type KeyQueueName = "small" | "large";
 
 /** What a front end knows of an operation, whose level may be the node's default. */
 type RequestedOperation = Omit<OperationClass, "level"> & { level: ConsistencyLevel | undefined };
@@ -43,33 +44,31 @@ export const LARGE_REQUEST_BYTES: number = 256 * 1024;
 const TIME_SLICE_MS = 10;
 
 /** How long requests may be held back so that pending connections are accepted. */
-const ACCEPT_PAUSE_MS = 100;
+const ACCEPT_PAUSE_MS = 500;
+
+/** How long they then run, even if connections keep arriving. */
+const MIN_RUN_MS = 100;
 
 /** Returns the class of an operation that carries this many bytes. */
 export function classOf(kind: OperationKind, { r, w }: BatchOptions, bytes = 0): RequestClass {
   return { kind, level: kind === "read" ? r : w, bytes };
 }
 
-interface AdmissionOptions {
-  requestClass: RequestClass;
-  /** How many requests it counts as in a burst. Default: 1. */
-  weight?: number | undefined;
-}
-
-type Limits = Pick<ConcurrencyLimits, "isOverloaded" | "queuedCount">;
+type Limits = Pick<ConcurrencyLimits, "isOverloadedBy" | "queuedCount" | "setPaused">;
 
 /** Decides when each request starts, or that it is rejected. */
 export class Admission {
   readonly #limits: Limits;
   readonly #defaultLevel: ConsistencyLevel;
   readonly #queues = Object.fromEntries(
-    Object.entries(QUEUES).map(([name, { running }]) => [name, new Semaphore(running)]),
-  ) as Record<keyof typeof QUEUES, Semaphore>;
+    Object.entries(QUEUES).map(([name, running]) => [name, new FairQueue(running)]),
+  ) as Record<keyof typeof QUEUES, FairQueue>;
   /** The queues take turns in waiting for a time slice, or a busy one would use them all. */
   readonly #turn = new Semaphore(1);
   #sliceStartedAt: number | undefined;
   #acceptPause: Promise<void> | undefined;
   #hasJustAccepted = false;
+  #nextPauseAt = 0;
 
   constructor(limits: Limits, defaultLevel: ConsistencyLevel = "prefer-quorum") {
     this.#defaultLevel = defaultLevel;
@@ -84,13 +83,15 @@ export class Admission {
     );
   }
 
-  /** Whether new requests of a class should be refused. */
-  isOverloaded(requestClass: RequestClass): boolean {
-    const name = queueOf(requestClass);
+  /** Whether a client's new requests of a class should be refused. */
+  isOverloadedBy(clientId: ClientId | undefined, requestClass: RequestClass): boolean {
+    if (requestClass === "cluster") {
+      return false;
+    }
     return (
-      this.#queues[name].isOverloaded(QUEUES[name].burst) ||
+      this.#queues[queueOf(requestClass)].isOverloadedBy(clientId) ||
       (typeof requestClass !== "string" &&
-        this.#limits.isOverloaded({
+        this.#limits.isOverloadedBy(clientId, {
           ...requestClass,
           level: requestClass.level ?? this.#defaultLevel,
         }))
@@ -105,14 +106,14 @@ export class Admission {
   async run<T>(
     request: ClientRequest,
     work: () => Promise<T>,
-    { requestClass, weight = 1 }: AdmissionOptions,
+    requestClass: RequestClass,
   ): Promise<T> {
     const isForManyKeys = typeof requestClass === "string";
-    const queue = this.#queues[queueOf(requestClass, request.client?.hasBackpressure)];
-    const isQueued = !queue.tryAcquire(weight);
+    const queue = this.#queues[queueOf(requestClass)];
+    const isQueued = !queue.tryAcquire();
     if (isQueued) {
       // The queue for a time slice always moves, so it needs no timer.
-      await (isForManyKeys ? acquireBy(queue, request.startBy) : queue.acquire({ weight }));
+      await (isForManyKeys ? acquireInTime(queue, request) : queue.acquire(request));
     }
 
     try {
@@ -126,7 +127,7 @@ export class Admission {
       const result = work();
       return isForManyKeys ? await result : result;
     } finally {
-      queue.release(weight);
+      queue.release();
     }
   }
 
@@ -137,17 +138,22 @@ export class Admission {
    */
   connectionAccepted(): void {
     this.#hasJustAccepted = true;
-    this.#acceptPause ??= this.#pauseWhileAccepting();
+    if (performance.now() >= this.#nextPauseAt) {
+      this.#acceptPause ??= this.#pauseWhileAccepting();
+    }
   }
 
   async #pauseWhileAccepting(): Promise<void> {
     const endsAt = performance.now() + ACCEPT_PAUSE_MS;
+    this.#limits.setPaused(true);
     await nextIteration();
     while (this.#hasJustAccepted && performance.now() < endsAt) {
       this.#hasJustAccepted = false;
       await nextIteration();
     }
+    this.#nextPauseAt = this.#hasJustAccepted ? performance.now() + MIN_RUN_MS : 0;
     this.#acceptPause = undefined;
+    this.#limits.setPaused(false);
   }
 
   async #awaitTimeSlice(): Promise<void> {
@@ -170,18 +176,16 @@ export class Admission {
   }
 }
 
-function acquireBy(queue: Semaphore, time: number): Promise<void> {
-  const timeoutMs = time - performance.now();
-  return withTimeout((signal) => queue.acquire({ signal }), { timeoutMs }).catch(() => {
+function acquireInTime(queue: FairQueue, request: ClientRequest): Promise<void> {
+  const timeoutMs = Math.min(request.startBy - performance.now(), request.remainingMs);
+  return withTimeout((signal) => queue.acquire(request, 1, signal), { timeoutMs }).catch(() => {
     throw REJECTIONS["queue-timeout"];
   });
 }
 
-/** A client with backpressure has a queue of its own, so that its backlog sheds no others. */
-function queueOf(requestClass: RequestClass, hasBackpressure = false): keyof typeof QUEUES {
+function queueOf(requestClass: RequestClass): keyof typeof QUEUES {
   if (typeof requestClass === "string") {
     return requestClass;
   }
-  const bySize = requestClass.bytes > LARGE_REQUEST_BYTES ? "large" : "small";
-  return hasBackpressure ? "backpressured" : bySize;
+  return requestClass.bytes > LARGE_REQUEST_BYTES ? "large" : "small";
 }

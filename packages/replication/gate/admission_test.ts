@@ -5,13 +5,15 @@ import { ClientRequest, REJECTIONS } from "./client_request.ts";
 
 const IDLE_LIMITS: ConstructorParameters<typeof Admission>[0] = {
   queuedCount: 0,
-  isOverloaded: () => false,
+  setPaused() {},
+  isOverloadedBy: () => false,
 };
 
 interface Submission {
   requestClass?: RequestClass;
   timeoutMs?: number;
   hasLeft?: boolean;
+  id?: string;
 }
 
 /** Each request resolves to "done" or to the reason for its rejection. */
@@ -25,14 +27,14 @@ function createAdmission(limits = IDLE_LIMITS) {
 
   async function submit(
     work: () => Promise<unknown>,
-    { requestClass = "list", timeoutMs = 600_000, hasLeft = false }: Submission = {},
+    { requestClass = "list", timeoutMs = 600_000, hasLeft = false, id = "web" }: Submission = {},
   ) {
     try {
-      if (admission.isOverloaded(requestClass)) {
+      if (admission.isOverloadedBy(id, requestClass)) {
         return "overloaded";
       }
-      const client = { hasBackpressure: false, hasLeft: () => hasLeft };
-      await admission.run(new ClientRequest({ timeoutMs, client }), work, { requestClass });
+      const client = { id, hasBackpressure: false, hasLeft: () => hasLeft };
+      await admission.run(new ClientRequest({ timeoutMs, client }), work, requestClass);
       return "done";
     } catch (error) {
       return Object.entries(REJECTIONS).find(([, rejection]) => rejection === error)?.[0] ?? error;
@@ -66,8 +68,8 @@ describe("Admission", () => {
 
   it("sheds the operations that the concurrency limits cannot keep up with", async () => {
     const { submit } = createAdmission({
-      queuedCount: 1,
-      isOverloaded: ({ kind }) => kind === "read",
+      ...IDLE_LIMITS,
+      isOverloadedBy: (_, { kind }) => kind === "read",
     });
 
     expect(await submit(mustNotRun, READ)).to.equal("overloaded");
@@ -89,13 +91,14 @@ describe("Admission", () => {
     expect(started).to.deep.equal(indexes);
   });
 
-  it("sheds load once too many requests have arrived behind an overdue one", async () => {
+  it("sheds the requests of a client whose delay stands", async () => {
     const { submit, occupyLists, unblock } = createAdmission();
     occupyLists();
-    const accepted = Array.from({ length: 64 }, () => submit(finishAtOnce));
-    await setTimeout(150);
+    const accepted = [submit(finishAtOnce)];
+    await setTimeout(550);
 
     expect(await submit(mustNotRun)).to.equal("overloaded");
+    accepted.push(submit(finishAtOnce, { id: "other" }));
     unblock();
     expect(new Set(await Promise.all(accepted))).to.deep.equal(new Set(["done"]));
   });
@@ -117,11 +120,15 @@ describe("Admission", () => {
   it("neither starves nor sheds other requests during a backlog with backpressure", async () => {
     const { submit, admission } = createAdmission();
     const startSlowly = async () => blockEventLoop(1);
-    const client = { hasBackpressure: true, hasLeft: () => false };
+    const client = { id: "redis", hasBackpressure: true, hasLeft: () => false };
     const backlog = Array.from({ length: 2000 }, () =>
-      admission.run(new ClientRequest({ timeoutMs: 600_000, client }), startSlowly, READ),
+      admission.run(
+        new ClientRequest({ timeoutMs: 600_000, client }),
+        startSlowly,
+        READ.requestClass,
+      ),
     );
-    await setTimeout(150);
+    await setTimeout(700);
 
     const classes = ["cluster", "list", classOf("write", {}, 2 ** 20), READ.requestClass] as const;
     const results = await Promise.all(

@@ -1,4 +1,5 @@
 // A *bulkhead* is a budget of bytes with its own queue, from which each operation takes a share.
+// While the CPU is saturated, it also limits their number (running_limit.ts).
 //
 // An operation is *blocked* while it waits for a failed disk or peer. It still occupies memory, so
 // it keeps a share, but of a second budget with a second queue. A few keys without working replicas
@@ -11,12 +12,12 @@
 // requests and responses. The blocked operations of all bulkheads therefore share an *allowance*
 // for their values, and are refused beyond it. They would otherwise leave no room even for a read.
 import { DndError } from "@dnd/api";
-import { clearInterval, InFlightMap, Semaphore, setInterval } from "@dnd/async";
+import { clearInterval, InFlightMap, performance, type Semaphore, setInterval } from "@dnd/async";
+import { type ClientId, REJECTIONS } from "./client_request.ts";
+import { type Applicant, FairQueue } from "./fair_queue.ts";
+import { RunningLimit } from "./running_limit.ts";
 
 export const BULKHEAD_BYTES: number = 8 * 1024 * 1024;
-
-/** A queue is overloaded only once more than this is waiting in it. */
-const BURST_BYTES = 8 * BULKHEAD_BYTES;
 
 /** Moved shares may overdraw the second budget up to this: enough for a further failure. */
 const MAX_BLOCKED_BYTES = 2 * BULKHEAD_BYTES;
@@ -43,17 +44,14 @@ export type Stage = "waiting" | "running";
 
 /** What a bulkhead needs to know of an operation. */
 export interface Claim {
+  /** Decides whose turn it takes in a queue, and for how long it waits. */
+  readonly request: Applicant;
   /** Ends the wait for a share. */
   readonly signal: AbortSignal;
   /** Whether the operation would wait, or is waiting, for a failed disk or peer. */
   isBlocked(stage: Stage): boolean;
   /** The size of its values, which count towards the allowance. With 0, it is never refused. */
   readonly inputBytes: number;
-  /**
-   * Called before the operation joins an overloaded queue that its caller could not have checked in
-   * advance. It throws to refuse the operation.
-   */
-  onOverload?(): void;
 }
 
 export interface Share {
@@ -63,10 +61,11 @@ export interface Share {
 }
 
 export class Bulkhead {
-  readonly #main = new Semaphore(BULKHEAD_BYTES);
-  readonly #blocked = new Semaphore(BULKHEAD_BYTES);
-  /** The budget to which each running operation is charged. */
-  readonly #running = new InFlightMap<Share, Semaphore>();
+  readonly #main = new FairQueue(BULKHEAD_BYTES);
+  readonly #limit = new RunningLimit(this.#main);
+  readonly #blocked = new FairQueue(BULKHEAD_BYTES);
+  /** The budget to which each running operation is charged, and since when. */
+  readonly #running = new InFlightMap<Share, { budget: FairQueue; startedAt: number }>();
   readonly #allowance: Semaphore;
   #checkTimer: NodeJS.Timeout | undefined;
 
@@ -79,16 +78,20 @@ export class Bulkhead {
     return this.#main.waitingCount + this.#blocked.waitingCount;
   }
 
-  /** Whether the queue of the operations that are not blocked is both long and slow. */
-  get isOverloaded(): boolean {
-    return this.#main.isOverloaded(BURST_BYTES);
+  /** Whether a client's delay stands in the queue of the operations that are not blocked. */
+  isOverloadedBy(clientId: ClientId | undefined): boolean {
+    return this.#main.isOverloadedBy(clientId);
+  }
+
+  setPaused(isPaused: boolean): void {
+    this.#main.setPaused(isPaused);
   }
 
   /** Takes a share of the first budget if that needs no wait. The caller must then release it. */
   tryAcquire(share: Share): boolean {
     const isAcquired = !this.#isBlockedOnArrival(share) && this.#main.tryAcquire(share.bytes);
     if (isAcquired) {
-      this.#running.set(share, this.#main);
+      this.#charge(share, this.#main);
     }
     return isAcquired;
   }
@@ -96,8 +99,8 @@ export class Bulkhead {
   /**
    * Waits for a share, which the caller must then release.
    *
-   * @throws {DndError} `timeout` if the signal aborts first; `too-many-requests` if the operation
-   *   is blocked and the allowance is used up; the error of `onOverload`
+   * @throws {DndError} `timeout` if the signal aborts first; `too-many-requests` if its turn
+   *   comes too late, or if the operation is blocked and the allowance is used up
    */
   async acquire(share: Share): Promise<void> {
     if (this.tryAcquire(share)) {
@@ -107,7 +110,7 @@ export class Bulkhead {
     if (!this.#isBlockedOnArrival(share)) {
       await this.#waitFor(this.#main, share);
       if (!share.claim.isBlocked("waiting")) {
-        this.#running.set(share, this.#main);
+        this.#charge(share, this.#main);
         return;
       }
       // Change queues, because the operation has become blocked while it was waiting.
@@ -124,17 +127,23 @@ export class Bulkhead {
       this.#allowance.release(inputBytes);
       throw error;
     }
-    this.#running.set(share, this.#blocked);
+    this.#charge(share, this.#blocked);
   }
 
   /** Does nothing for a share that is not held. */
   release(share: Share): void {
-    const budget = this.#running.get(share);
-    if (budget === this.#blocked) {
-      this.#allowance.release(share.claim.inputBytes);
+    const charge = this.#running.get(share);
+    if (charge === undefined) {
+      return;
     }
-    budget?.release(share.bytes);
+
     this.#running.delete(share);
+    if (charge.budget === this.#blocked) {
+      this.#allowance.release(share.claim.inputBytes);
+    } else {
+      this.#limit.recordEnd(performance.now() - charge.startedAt);
+    }
+    charge.budget.release(share.bytes);
   }
 
   /**
@@ -147,21 +156,24 @@ export class Bulkhead {
 
   /** Asks the operation only while others are blocked, so that a healthy node need not. */
   #isBlockedOnArrival({ claim }: Share): boolean {
-    const areOthersBlocked = !this.#blocked.isIdle || !this.#allowance.isIdle;
+    const areOthersBlocked = this.#blocked.runningCount > 0 || !this.#allowance.isIdle;
     return areOthersBlocked && claim.isBlocked("waiting");
   }
 
-  async #waitFor(budget: Semaphore, { bytes, claim }: Share): Promise<void> {
+  #charge(share: Share, budget: FairQueue): void {
+    this.#running.set(share, { budget, startedAt: performance.now() });
+  }
+
+  async #waitFor(budget: FairQueue, { bytes, claim }: Share): Promise<void> {
     if (budget === this.#main) {
       this.#checkTimer ??= setInterval(() => this.#moveBlockedShares(), CHECK_INTERVAL_MS).unref();
-    } else if (budget.isOverloaded(BURST_BYTES)) {
-      claim.onOverload?.();
+      this.#limit.recordWait();
     }
 
     try {
-      await budget.acquire({ weight: bytes, signal: claim.signal });
-    } catch {
-      throw TIMED_OUT;
+      await budget.acquire(claim.request, bytes, claim.signal);
+    } catch (error) {
+      throw error === REJECTIONS["queue-timeout"] ? error : TIMED_OUT;
     } finally {
       if (this.#main.waitingCount === 0) {
         clearInterval(this.#checkTimer);
@@ -171,10 +183,10 @@ export class Bulkhead {
   }
 
   #moveBlockedShares(): void {
-    for (const [share, budget] of this.#running) {
+    for (const [share, { budget }] of this.#running) {
       const mayMove = budget === this.#main && this.#blocked.usedWeight < MAX_BLOCKED_BYTES;
       if (mayMove && share.claim.isBlocked("running")) {
-        this.#running.set(share, this.#blocked);
+        this.#charge(share, this.#blocked);
         this.#blocked.overdraw(share.bytes);
         this.#allowance.overdraw(share.claim.inputBytes);
         this.#main.release(share.bytes);

@@ -37,7 +37,12 @@ describe("Bulkhead", () => {
     const shareOf = (isBlocked: boolean) => ({
       bulkhead,
       bytes: BULKHEAD_BYTES / 4,
-      claim: { signal: new AbortController().signal, isBlocked: () => isBlocked, inputBytes: 0 },
+      claim: {
+        request: new ClientRequest(),
+        signal: new AbortController().signal,
+        isBlocked: () => isBlocked,
+        inputBytes: 0,
+      },
     });
     let startedCount = 0;
     for (let index = 0; index < 100; index++) {

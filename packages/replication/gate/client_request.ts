@@ -13,8 +13,8 @@ import {
 } from "@dnd/async";
 import type { RoundTrace } from "../atomic/round.ts";
 
-/** A request that has waited this long, or half of a longer timeout, is no longer started. */
-const MAX_DELAY_MS = DEFAULT_TIMEOUT_MS / 2;
+/** How long a client that can retry waits in a queue whose delay stands (fair_queue.ts). */
+const MAX_STANDING_WAIT_MS = 1_000;
 
 /**
  * The errors of rejected requests, by their reason in the metrics. They are shared, because
@@ -35,8 +35,13 @@ export const REJECTIONS: Record<"overloaded" | "queue-timeout" | "memory", DndEr
   ),
 };
 
+/** Tells clients apart, so that they can take turns. It is only compared. */
+export type ClientId = string | object;
+
 /** The sender of a request that has come over the network. */
 export interface NetworkClient {
+  /** Default: it shares its turns with the callers in this process. */
+  readonly id?: ClientId | undefined;
   /** Whether it is slowed down instead of shed, as a Redis client is, which does not retry. */
   readonly hasBackpressure: boolean;
   /** Whether nobody waits for the response any more. */
@@ -113,8 +118,8 @@ export class ClientRequest<T extends RequestTrace = RequestTrace> {
   readonly client: NetworkClient | undefined;
   readonly attempt: number | undefined;
   readonly trace: T | undefined;
-  /** After this time, by `performance.now()`, a network client's request leaves no queue. */
-  readonly startBy: number;
+  /** After this time, by `performance.now()`, the request leaves no queue. */
+  #startBy: number;
   readonly #deadline: Deadline | undefined;
   /** The request of which this one is a part. */
   #whole: ClientRequest | undefined;
@@ -134,8 +139,17 @@ export class ClientRequest<T extends RequestTrace = RequestTrace> {
     this.trace = options.trace;
     this.#deadline = options.deadline;
 
+    // Keep half of the time for the work. A write that times out midway has an unknown outcome.
     const remainingMs = this.arrivedAt + this.timeoutMs - now;
-    this.startBy = now + Math.min(remainingMs, Math.max(MAX_DELAY_MS, remainingMs / 2));
+    this.#startBy = this.client === undefined ? Infinity : now + remainingMs / 2;
+  }
+
+  get clientId(): ClientId | undefined {
+    return this.client?.id;
+  }
+
+  get startBy(): number {
+    return this.#startBy;
   }
 
   /** The time until the deadline, in whole milliseconds. It is 0 or less afterwards. */
@@ -202,7 +216,7 @@ export class ClientRequest<T extends RequestTrace = RequestTrace> {
     if (this.client === undefined) {
       return;
     }
-    if (hasWaited && (this.isAbandoned || performance.now() > this.startBy)) {
+    if (hasWaited && (this.isAbandoned || performance.now() > this.#startBy)) {
       throw REJECTIONS["queue-timeout"];
     }
     if (this.client.hasRoomForResponse?.() === false) {
@@ -210,17 +224,12 @@ export class ClientRequest<T extends RequestTrace = RequestTrace> {
     }
   }
 
-  /**
-   * Call this before the request joins an overloaded queue.
-   *
-   * @throws {DndError} `too-many-requests` if its client can retry instead of waiting, or if
-   *   {@linkcode start} would refuse it already
-   */
-  shedIfRetryable(): void {
-    if (this.client?.hasBackpressure === false) {
-      throw REJECTIONS.overloaded;
+  /** Returns {@linkcode startBy}, which a queue whose delay stands may bring forward. */
+  joinQueue({ isStanding }: { isStanding: boolean }): number {
+    if (isStanding && this.client?.hasBackpressure === false) {
+      this.#startBy = Math.min(this.#startBy, performance.now() + MAX_STANDING_WAIT_MS);
     }
-    this.start();
+    return this.#startBy;
   }
 
   /**

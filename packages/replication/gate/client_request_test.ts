@@ -18,21 +18,16 @@ function verdictOf(step: () => void): string {
   }
 }
 
-type Case = [
-  options: ClientRequestOptions,
-  atOnce: string,
-  afterQueue: string,
-  beforeOverloadedQueue: string,
-];
+type Case = [options: ClientRequestOptions, atOnce: string, afterQueue: string];
 
 // prettier-ignore
 const CASES: Record<string, Case> = {
-  "an HTTP request":                [{ client: http },                "ok",     "ok",            "overloaded"],
-  "a Redis command":                [{ client: redis },               "ok",     "ok",            "ok"],
-  "a request that is too late":     [{ client: redis, timeoutMs: -1 }, "ok",    "queue-timeout", "queue-timeout"],
-  "an embedded call that is late":  [{ timeoutMs: -1 },               "ok",     "ok",            "ok"],
-  "a request whose client is gone": [{ client: gone },                "ok",     "queue-timeout", "overloaded"],
-  "a patch without room":           [{ client: withoutRoom },         "memory", "memory",        "overloaded"],
+  "an HTTP request":                [{ client: http },                "ok",     "ok"],
+  "a Redis command":                [{ client: redis },               "ok",     "ok"],
+  "a request that is too late":     [{ client: redis, timeoutMs: -1 }, "ok",    "queue-timeout"],
+  "an embedded call that is late":  [{ timeoutMs: -1 },               "ok",     "ok"],
+  "a request whose client is gone": [{ client: gone },                "ok",     "queue-timeout"],
+  "a patch without room":           [{ client: withoutRoom },         "memory", "memory"],
 };
 
 describe("ClientRequest", () => {
@@ -43,18 +38,17 @@ describe("ClientRequest", () => {
       expect([
         verdictOf(() => request.start({ hasWaited: false })),
         verdictOf(() => request.start()),
-        verdictOf(() => request.shedIfRetryable()),
       ]).to.deep.equal(expected);
     });
   }
 
-  it("may wait in queues for 5 s, or for half of a longer timeout", () => {
+  it("may wait in queues for half of its time", () => {
     const delays = [1_000, 8_000, 60_000].map((timeoutMs) => {
-      const request = new ClientRequest({ timeoutMs });
+      const request = new ClientRequest({ timeoutMs, client: http });
       return Math.round(request.startBy - request.arrivedAt);
     });
 
-    expect(delays).to.deep.equal([1_000, 5_000, 30_000]);
+    expect(delays).to.deep.equal([500, 4_000, 30_000]);
   });
 
   it("counts its timeout from its arrival, also for its parts", () => {

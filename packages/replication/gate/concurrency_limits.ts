@@ -14,9 +14,8 @@
 // key delays no other key. A share that exceeds its bulkhead runs alone, so a node coordinates the
 // largest transactions one at a time. That also bounds what their replicas receive from it.
 //
-// Unless an operation is blocked, only the caller refuses it. A front end whose clients can retry
-// asks `isOverloaded` first. It cannot foresee every queue, such as that of a patch of a large
-// document, so its request is asked again before an operation joins an overloaded one.
+// A front end whose clients can retry asks `isOverloadedBy` first, which saves it the work of
+// parsing a request that would wait in vain.
 import type { ConsistencyLevel, OperationKind } from "@dnd/api";
 import { Semaphore } from "@dnd/async";
 import {
@@ -26,7 +25,7 @@ import {
   type Claim,
   type Share,
 } from "./bulkhead.ts";
-import type { ClientRequest } from "./client_request.ts";
+import type { ClientId, ClientRequest } from "./client_request.ts";
 import { MEDIUM_VALUE_BYTES, SMALL_VALUE_BYTES } from "../rpc/size_classes.ts";
 
 /**
@@ -107,9 +106,14 @@ export class ConcurrencyLimits {
     return this.#all.reduce((count, { waitingCount }) => count + waitingCount, 0);
   }
 
-  /** Whether an operation would join a queue that is both long and slow. */
-  isOverloaded(operation: OperationClass): boolean {
-    return this.#bulkheadOf(operation).isOverloaded;
+  /** Whether a client's delay stands in the queue that its operation would join. */
+  isOverloadedBy(clientId: ClientId | undefined, operation: OperationClass): boolean {
+    return this.#bulkheadOf(operation).isOverloadedBy(clientId);
+  }
+
+  /** While they are paused, no operation gets a share. */
+  setPaused(isPaused: boolean): void {
+    this.#all.forEach((bulkhead) => bulkhead.setPaused(isPaused));
   }
 
   /** Returns the share that a read or an unconditional write has to acquire. */
@@ -141,7 +145,7 @@ export class ConcurrencyLimits {
     }
 
     // It is not blocked, because a majority has just sent the sizes.
-    const claim = { signal, inputBytes: bytes, isBlocked: () => false };
+    const claim = { request, signal, inputBytes: bytes, isBlocked: () => false };
     const share = { bulkhead: this.#largeReads, bytes, claim };
     try {
       if (!share.bulkhead.tryAcquire(share)) {
@@ -156,8 +160,8 @@ export class ConcurrencyLimits {
   /**
    * Runs a round once it has a share for its keys, its input and the current values.
    *
-   * @throws {DndError} `timeout` if the signal aborts first; `too-many-requests` if too many
-   *   writes are blocked; the error of `onOverload`
+   * @throws {DndError} `timeout` if the signal aborts first; `too-many-requests` if its turn
+   *   comes too late, or too many writes are blocked
    */
   async runRound<T>(size: RoundSize, round: () => Promise<T>, claim: Claim): Promise<T> {
     const { keys } = size;
@@ -182,11 +186,6 @@ export class ConcurrencyLimits {
       if (bulkhead !== share.bulkhead || bytes > share.bytes) {
         share.bulkhead.release(share);
         share = { bulkhead, bytes, claim };
-
-        const isUnforeseen = bulkhead !== this.#roundsOf(Math.max(...size.inputBytes));
-        if (isUnforeseen && bulkhead.isOverloaded) {
-          claim.onOverload?.();
-        }
         await bulkhead.acquire(share);
       }
       return await round();

@@ -1,9 +1,7 @@
-import { mock } from "node:test";
-import { DndError } from "@dnd/api";
-import { performance, sleep } from "@dnd/async";
+import { sleep } from "@dnd/async";
 import { expect } from "chai";
 import { failureOf, patiently } from "../_test_utils.ts";
-import { runWithin } from "./_test_utils.ts";
+import { runWithin, useVirtualTime } from "./_test_utils.ts";
 import { ClientRequest, REJECTIONS } from "./client_request.ts";
 import { ConcurrencyLimits, type OperationClass, type RoundSize } from "./concurrency_limits.ts";
 
@@ -24,6 +22,7 @@ function round({
 }
 
 describe("ConcurrencyLimits", () => {
+  const time = useVirtualTime();
   let limits: ConcurrencyLimits;
   let testEnd: AbortController;
   const isBlocked = () => false;
@@ -36,7 +35,6 @@ describe("ConcurrencyLimits", () => {
 
   afterEach(() => {
     testEnd.abort();
-    mock.restoreAll();
   });
 
   /** Submits operations or rounds that never end, and returns how many of them have started. */
@@ -57,6 +55,7 @@ describe("ConcurrencyLimits", () => {
         "kind" in demand
           ? runWithin(limits, demand, start, { request, signal, isBlocked })
           : limits.runRound(demand, start, {
+              request,
               signal,
               isBlocked,
               inputBytes: Math.max(...demand.inputBytes),
@@ -64,7 +63,8 @@ describe("ConcurrencyLimits", () => {
       // Those that are still waiting time out when the test ends.
       ended.catch(() => undefined);
     }
-    await sleep(1);
+    // The number of running operations takes a moment to rise to what the memory allows.
+    await time.clock.tickAsync(400);
     return startedCount;
   }
 
@@ -78,21 +78,6 @@ describe("ConcurrencyLimits", () => {
     await countStarted(200, write(100));
 
     expect(await countStarted(200, read("one"))).to.equal(128);
-  });
-
-  it("lets the caller shed small patches of large documents, but not other updates", async () => {
-    const refusal = new DndError("too-many-requests", "Overloaded");
-    const onOverload = () => {
-      throw refusal;
-    };
-    const claim = { ...patiently(), isBlocked, onOverload, inputBytes: 0 };
-    await countStarted(100, round({ valueBytes: MIB }));
-    await sleep(200);
-
-    const patch = limits.runRound(round({ valueBytes: MIB }), hang, claim);
-
-    expect(await failureOf(patch)).to.equal(refusal);
-    expect(await limits.runRound(round(), async () => "done", claim)).to.equal("done");
   });
 
   it("starts few large writes at once, and small ones beside them", async () => {
@@ -134,19 +119,15 @@ describe("ConcurrencyLimits", () => {
     expect(await countStarted(200, round())).to.equal(32);
   });
 
-  it("is overloaded only once a long queue has also waited, and only for that class", async () => {
-    // With the real clock, a busy machine would let the queue wait while it is being filled.
-    let now = performance.now();
-    mock.method(performance, "now", () => now);
+  it("is overloaded only once a delay stands, and only for that class", async () => {
     await countStarted(2_000, read("all"));
+    expect(limits.isOverloadedBy(undefined, read("all"))).to.equal(false);
     await countStarted(2_000, round());
-    await countStarted(200, read("one"));
-    expect(limits.isOverloaded(read("all"))).to.equal(false);
-
-    now += 200;
+    await countStarted(100, read("one"));
+    await time.clock.tickAsync(1_000);
 
     const classes = [read("all"), update("quorum"), read("one"), read("quorum")];
-    expect(classes.map((each) => limits.isOverloaded(each))).to.deep.equal([
+    expect(classes.map((each) => limits.isOverloadedBy(undefined, each))).to.deep.equal([
       true,
       true,
       false,
@@ -171,11 +152,13 @@ describe("ConcurrencyLimits", () => {
 
   it("drops an operation whose client has left while it waited, and frees its share", async () => {
     const request = new ClientRequest({ client: { hasBackpressure: false, hasLeft: () => true } });
-    void countStarted(1, write(8 * MIB), () => sleep(10));
+    await countStarted(1, write(8 * MIB), () => sleep(1_000));
 
-    const dropped = runWithin(limits, write(MIB), hang, { ...patiently(), request, isBlocked });
+    const options = { ...patiently(), request, isBlocked };
+    const dropped = failureOf(runWithin(limits, write(MIB), hang, options));
+    await time.clock.tickAsync(1_000);
 
-    expect(await failureOf(dropped)).to.equal(REJECTIONS["queue-timeout"]);
+    expect(await dropped).to.equal(REJECTIONS["queue-timeout"]);
     expect(await countStarted(8, write(MIB))).to.equal(8);
   });
 });

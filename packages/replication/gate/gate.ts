@@ -1,12 +1,12 @@
 // The stages that a request passes before it starts, in this order:
 //
 //     stage                    waits for                          refuses if
-//     admission.ts             a time slice of the event loop;    its queue is overloaded, or it
-//                              a slot, for a range of keys        has waited for too long
+//     admission.ts             a time slice of the event loop;    its client's delay stands, or
+//                              a slot, for a range of keys        it has waited for too long
 //     this file                a turn of the event loop, once     100,000 keys and pages are in
 //                              in 128 reads                       progress
-//     concurrency_limits.ts    a share of memory                  as the first, or too many writes
-//                                                                 are blocked
+//     concurrency_limits.ts    a share of memory, and of the      as the first, or too many writes
+//                              CPU if that is saturated           are blocked
 //     startup_barrier.ts       a new node to find its cluster     it finds none, or is closing
 //     replica/quarantine.ts                                       the store is outdated
 //

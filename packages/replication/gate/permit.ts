@@ -90,10 +90,6 @@ export class Permit implements Consistency, WritePermit, UpdatePermit, Claim {
     return isAnyBlocked(this.#issuer.context, this.access.keys, this.access, stage);
   }
 
-  onOverload(): void {
-    this.request.shedIfRetryable();
-  }
-
   whileFetching<T>(fetch: Promise<T>): Promise<T> {
     return this.share === undefined ? fetch : this.#issuer.limits.whileFetching(this.level, fetch);
   }

@@ -1,5 +1,5 @@
 // The share of memory that a round takes for all its commands, after they have left their queues.
-import { type Batch, measureValues, refusalsOf } from "../atomic/round.ts";
+import { type Batch, measureValues } from "../atomic/round.ts";
 import type { NodeContext } from "../context.ts";
 import { isAnyBlocked } from "./blocked.ts";
 import type { Claim } from "./bulkhead.ts";
@@ -23,12 +23,11 @@ export function runWithShare<T>(
     signal,
     inputBytes: sumOf(size.inputBytes),
     isBlocked: (stage) => isAnyBlocked(context, keys, { kind: "update", level: "quorum" }, stage),
-    onOverload() {
-      // The commands share one place in the queue, so give it up only if none of them wants it.
-      const refusals = refusalsOf(batch, "shedIfRetryable");
-      if (!refusals.includes(undefined)) {
-        throw refusals[0] as Error;
-      }
+    // The commands share one place in the queue, and keep it for as long as any of them wants it.
+    request: {
+      clientId: commands[0]?.requester.clientId,
+      joinQueue: (queue) =>
+        Math.max(...commands.map(({ requester }) => requester.joinQueue(queue))),
     },
   };
   return limits.runRound(size, round, claim);

@@ -4,6 +4,8 @@ import type { Contention, IntentWait, Requester } from "../host.ts";
 
 /** What the report of a request says about its operations. Times are `performance.now()`. */
 export interface Progress {
+  /** See `Requester.connection`. */
+  readonly connection: object;
   /** When the command, or EXEC, reached the server. */
   readonly receivedAt: number;
   /**
@@ -20,6 +22,7 @@ type Jobs = readonly { readonly keys: readonly string[]; readonly context: Progr
 
 /** The jobs on whose behalf one operation runs. */
 export class JobRequester implements Requester {
+  readonly connection: object | undefined;
   readonly receivedAt: number | undefined;
   readonly isAbandoned: (() => boolean) | undefined;
   readonly #key: string;
@@ -28,6 +31,7 @@ export class JobRequester implements Requester {
   #startedAt = 0;
 
   constructor(jobs: Jobs, isAbandoned?: () => boolean) {
+    this.connection = jobs[0]?.context.connection;
     this.receivedAt = jobs[0]?.context.receivedAt;
     this.isAbandoned = isAbandoned;
     this.#key = jobs[0]?.keys[0] ?? "";

@@ -200,6 +200,7 @@ export class Session {
       isBlock: false,
       mayHaveApplied: false,
       isOutOfMemory: false,
+      connection: this,
       receivedAt,
       start: undefined,
       contention: undefined,

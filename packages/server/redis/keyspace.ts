@@ -203,7 +203,7 @@ export class ReplicatedKeyspace implements Keyspace {
     core.replicator.recordProgress();
     const hasLeft = () => core.isClosed() || requester?.isAbandoned?.() === true;
     const request = new ClientRequest({
-      client: { hasBackpressure: true, hasLeft },
+      client: { id: requester?.connection, hasBackpressure: true, hasLeft },
       receivedAt: requester?.receivedAt,
       trace: requester,
       timeoutMs,
@@ -211,7 +211,7 @@ export class ReplicatedKeyspace implements Keyspace {
     });
 
     return admission
-      .run(request, () => work(request), { requestClass })
+      .run(request, () => work(request), requestClass)
       .catch((error: unknown) =>
         requester?.isAbandoned?.() === true ? (undefined as T) : this.#report(error),
       );

@@ -19,7 +19,6 @@ import {
   classOf,
   type ClientRequest,
   continuesRun,
-  LARGE_REQUEST_BYTES,
   type Operation,
   REJECTIONS,
   type Run,
@@ -45,9 +44,6 @@ const MIB = 1024 * 1024;
  * each counts as `maxValueBytes`.
  */
 const MAX_LOADING_BYTES = 128 * MIB;
-
-/** A waiting write counts as less than a request, so that a burst may be a few batches. */
-const WRITE_WEIGHT = 1 / 8;
 
 /** The updates of a run enter the queue of their key all at once, and must not overflow it. */
 const MAX_UPDATE_BYTES_PER_RUN = 16 * MIB;
@@ -134,7 +130,8 @@ export async function runBatch<Input extends Pick<Operation, "op">>(
   // actual operations. A batch that joined an overloaded queue would hold its memory until it timed
   // out, at the expense of requests for other queues.
   const isOverloaded = ({ operation }: IndexedOperation) =>
-    options.limits?.admission.isOverloaded(
+    options.limits?.admission.isOverloadedBy(
+      options.request.clientId,
       classOf(kindOf(operation), options, valueBytesOf(operation)),
     );
   const keys = [...operationsByKey.values()];
@@ -308,11 +305,7 @@ class Batch {
       return start();
     }
 
-    const weight = kind === "write" && bytes <= LARGE_REQUEST_BYTES ? WRITE_WEIGHT : 1;
-    return limits.admission.run(request, start, {
-      requestClass: classOf(kind, this.#options, bytes),
-      weight: weight * set.length,
-    });
+    return limits.admission.run(request, start, classOf(kind, this.#options, bytes));
   }
 
   #start(

@@ -109,8 +109,8 @@ describe("runBatch", () => {
 
   it("refuses a whole batch if the queue of any of its operations is overloaded", async () => {
     const admission = new Admission({
-      queuedCount: 1,
-      isOverloaded: ({ level }) => level === "all",
+      ...IDLE_LIMITS,
+      isOverloadedBy: (_, { level }) => level === "all",
     });
     const limits = { admission, tryReserve: () => true };
     const options = { r: "all", w: "one", limits } as const;
@@ -122,7 +122,10 @@ describe("runBatch", () => {
   });
 
   it("judges a large value of a batch by the queue for large requests", async () => {
-    const admission = new Admission({ queuedCount: 1, isOverloaded: ({ bytes }) => bytes > 0 });
+    const admission = new Admission({
+      ...IDLE_LIMITS,
+      isOverloadedBy: (_, { bytes }) => bytes > 0,
+    });
     const limits = { admission, tryReserve: () => true };
     const core = { settings: { maxValueBytes: value.length } } as Core;
     const put: Operation = { op: "put", key: "a", value };

@@ -16,7 +16,7 @@ describe("runBulkBatch", () => {
     };
     const core = { replicator: { coordinator: { paceWrites } }, settings: {} } as unknown as Core;
     const admission = new Admission(IDLE_LIMITS);
-    admission.isOverloaded = () => true;
+    admission.isOverloadedBy = () => true;
     const limits = { admission, tryReserve: () => true };
 
     const [result] = await runBulkBatch(core, [{ op: "delete", key: "a" }], {

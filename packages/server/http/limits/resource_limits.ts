@@ -7,15 +7,16 @@
 //   1. A body is charged to the byte budget as it arrives, and a response until it is flushed. The
 //      response to a read is dropped if it does not fit. The response to a write overdraws the
 //      budget instead, so that a 429 always means that the request had no effect.
-//   2. Only so much work runs at once, and the rest waits in queues (`Admission`). An overloaded
-//      queue refuses new requests before they are routed, because a refusal must cost far less than
-//      an accepted request.
+//   2. Only so much work runs at once, and the rest waits in queues (`Admission`). A client that
+//      overloads one is refused before its request is routed, because a refusal must cost far less
+//      than an accepted request.
 //   3. A connection runs one request at a time, and is closed if it stalls (connections.ts).
 //
 // A public route reads no body and sends small or shared responses, so it takes no bytes and joins
 // no queue. A client without a token therefore cannot cause a 429 for others.
 import {
   type BatchOptions,
+  CLIENT_HEADER,
   DEFAULT_TIMEOUT_MS,
   CONTENDED_HEADER,
   DEGRADED_HEADER,
@@ -51,6 +52,8 @@ import { readBody, readLines } from "./request_body.ts";
  */
 const SMALL_BATCH_LEASE_BYTES = 2 * 1024 * 1024;
 
+const CLIENT_HEADER_NAME = CLIENT_HEADER.toLowerCase();
+
 const [REFUSED_READ, REFUSED_WRITE] = [false, true].map((isWrite) =>
   Buffer.from(JSON.stringify(toProblem(REJECTIONS.overloaded, { isWrite }))),
 );
@@ -72,7 +75,7 @@ export class ResourceLimits {
     });
   }
 
-  /** Responds with 429 if the queue of a request is overloaded, and returns whether it did. */
+  /** Responds with 429 if a request's client has overloaded its queue, and returns whether it did. */
   refuseIfOverloaded(ctx: RequestContext, findRoute: () => Route | undefined): boolean {
     if (this.admission.queuedCount === 0) {
       return false;
@@ -80,7 +83,7 @@ export class ResourceLimits {
     const op = findRoute()?.op;
     const levels = peekLevels(ctx.querystring);
     const isOverloaded = (requestClass: RequestClass | undefined) =>
-      requestClass !== undefined && this.admission.isOverloaded(requestClass);
+      requestClass !== undefined && this.admission.isOverloadedBy(clientIdOf(ctx), requestClass);
     // A batch that has not been parsed may have only reads or only writes. Refuse it here only if
     // both would be refused, or writes that wait for a slow disk would lock out batches of reads.
     const isRefused =
@@ -159,7 +162,7 @@ export class ResourceLimits {
         request.start({ hasWaited: false });
         await handle();
       } else {
-        await this.admission.run(request, handle, { requestClass });
+        await this.admission.run(request, handle, requestClass);
       }
     } catch (error) {
       lease.release();
@@ -168,14 +171,15 @@ export class ResourceLimits {
     }
   }
 
-  #clientOf({ response }: RequestContext, op: RouteOperation | undefined): NetworkClient {
+  #clientOf(ctx: RequestContext, op: RouteOperation | undefined): NetworkClient {
     // A small patch or transaction can return large values, and the response to a write is never
     // dropped. Once such responses have overdrawn the budget, more are refused before they apply.
     const returnsDocument =
       op === "transaction" || (isKeyOperation(op) && OPERATIONS[op].returns === "document");
     return {
+      id: clientIdOf(ctx),
       hasBackpressure: false,
-      hasLeft: () => !response.writable,
+      hasLeft: () => !ctx.response.writable,
       hasRoomForResponse: () => !returnsDocument || !this.budget.isOverdrawn,
     };
   }
@@ -188,6 +192,11 @@ export class ResourceLimits {
       }
     }
   }
+}
+
+/** Tells clients apart as a load balancer does: by their header, or else by their address. */
+function clientIdOf({ req }: RequestContext): string | undefined {
+  return req.headers[CLIENT_HEADER_NAME]?.toString() ?? req.socket.remoteAddress;
 }
 
 /** Returns undefined for a request that does not wait for admission. */

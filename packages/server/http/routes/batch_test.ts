@@ -41,7 +41,7 @@ describe("POST /batch", () => {
 
   describe("on an overloaded node", () => {
     before(() => {
-      mock.method(Admission.prototype, "isOverloaded", () => true);
+      mock.method(Admission.prototype, "isOverloadedBy", () => true);
     });
     after(() => mock.restoreAll());
 

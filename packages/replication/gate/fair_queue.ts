@@ -1,0 +1,205 @@
+// The queue in which requests wait for a limited resource, and the rule for refusing them.
+//
+// Clients take turns, so one that sends little waits only for one request of each other client.
+//
+// The length of a queue cannot tell a burst, which should be absorbed, from overload: a thousand
+// requests take a moment on one machine, and half a minute on another. As in CoDel (Nichols and
+// Jacobson, "Controlling Queue Delay", 2012), overload is therefore a delay that *stands*, meaning
+// that it has not fallen below the target for a whole interval. It has two effects:
+//
+//   - A client whose own delay stands is refused, before its next request costs the node anything.
+//   - While any client's delay stands, the requests that join may wait only briefly.
+import { offAbort, onAbort, performance } from "@dnd/async";
+import { type ClientId, REJECTIONS } from "./client_request.ts";
+
+const TARGET_DELAY_MS = 100;
+const INTERVAL_MS = 500;
+
+/** What a queue needs to know of a request. */
+export interface Applicant {
+  readonly clientId: ClientId | undefined;
+  /** Is called when it joins. Returns the `performance.now()` after which it must not start. */
+  joinQueue(queue: { isStanding: boolean }): number;
+}
+
+interface Waiter {
+  weight: number;
+  queuedAt: number;
+  startBy: number;
+  signal: AbortSignal | undefined;
+  /** Ends the wait, and removes the waiter from its backlog. */
+  end(error?: unknown): void;
+}
+
+/** The waiting requests of one client. It exists only while there are any. */
+class Backlog {
+  readonly waiters = new Set<Waiter>();
+  /** When a request has last started within the target delay. */
+  promptAt = performance.now();
+  /** A new iterator would have to skip all the entries that the set has deleted. */
+  readonly #cursor = this.waiters.values();
+  #oldest: Waiter | undefined;
+
+  get oldest(): Waiter {
+    if (this.#oldest === undefined || !this.waiters.has(this.#oldest)) {
+      this.#oldest = this.#cursor.next().value as Waiter;
+    }
+    return this.#oldest;
+  }
+
+  isStanding(now: number): boolean {
+    return now - this.promptAt > INTERVAL_MS && now - this.oldest.queuedAt > TARGET_DELAY_MS;
+  }
+}
+
+export class FairQueue {
+  readonly #capacity: number;
+  /** In the order of their turns. */
+  readonly #backlogs = new Map<ClientId | undefined, Backlog>();
+  /** When a client's delay was last seen to stand. */
+  #standingAt = -Infinity;
+  #maxRunning = Infinity;
+  #isPaused = false;
+  #runningCount = 0;
+  #waitingCount = 0;
+  #usedWeight = 0;
+
+  /** @param capacity the total weight of the running requests. A heavier one runs alone. */
+  constructor(capacity: number) {
+    this.#capacity = capacity;
+  }
+
+  get runningCount(): number {
+    return this.#runningCount;
+  }
+
+  get waitingCount(): number {
+    return this.#waitingCount;
+  }
+
+  get usedWeight(): number {
+    return this.#usedWeight;
+  }
+
+  /** Also limits the number of running requests. */
+  setMaxRunning(count: number): void {
+    this.#maxRunning = count;
+    this.#startWaiters();
+  }
+
+  /** While it is paused, no request starts. */
+  setPaused(isPaused: boolean): void {
+    this.#isPaused = isPaused;
+    this.#startWaiters();
+  }
+
+  /** Whether a client's delay stands. */
+  isOverloadedBy(clientId: ClientId | undefined): boolean {
+    return this.#backlogs.get(clientId)?.isStanding(performance.now()) === true;
+  }
+
+  /** Takes a part of the capacity if that needs no wait. The caller must then release it. */
+  tryAcquire(weight = 1): boolean {
+    const isFree = this.#waitingCount === 0 && this.#hasRoomFor(weight);
+    if (isFree) {
+      this.overdraw(weight);
+    }
+    return isFree;
+  }
+
+  /**
+   * Waits for a part of the capacity, which the caller must then release.
+   *
+   * @throws {DndError} `too-many-requests` if the request's turn has come too late
+   * @throws the reason of the signal, if it aborts first
+   */
+  acquire(applicant: Applicant, weight = 1, signal?: AbortSignal): Promise<void> {
+    return new Promise((resolve, reject) => {
+      signal?.throwIfAborted();
+      const { clientId } = applicant;
+      const queuedAt = performance.now();
+      const isStanding = this.#waitingCount > 0 && queuedAt - this.#standingAt < INTERVAL_MS;
+      const startBy = applicant.joinQueue({ isStanding });
+      const { waiters } = this.#backlogs.getOrInsertComputed(clientId, () => new Backlog());
+
+      const giveUp = () => {
+        waiter.end(signal?.reason);
+        this.#startWaiters();
+      };
+      const end = (error?: unknown) => {
+        if (!waiters.delete(waiter)) {
+          return;
+        }
+        offAbort(signal, giveUp);
+        this.#waitingCount--;
+        if (waiters.size === 0) {
+          this.#backlogs.delete(clientId);
+        }
+        return error === undefined ? resolve() : reject(error as Error);
+      };
+      const waiter: Waiter = { weight, queuedAt, startBy, signal, end };
+
+      waiters.add(waiter);
+      this.#waitingCount++;
+      onAbort(signal, giveUp);
+      this.#startWaiters();
+    });
+  }
+
+  /** Takes a part of the capacity at once, even if that exceeds it. The caller must release it. */
+  overdraw(weight: number): void {
+    this.#runningCount++;
+    this.#usedWeight += weight;
+  }
+
+  release(weight = 1): void {
+    this.#runningCount--;
+    this.#usedWeight -= weight;
+    this.#startWaiters();
+  }
+
+  /**
+   * Lets others use a part of what the caller holds, while the caller waits. It gets that part back
+   * at once, even if the capacity is then exceeded.
+   */
+  async lend<T>(weight: number, wait: Promise<T>): Promise<T> {
+    this.release(weight);
+    try {
+      return await wait;
+    } finally {
+      this.overdraw(weight);
+    }
+  }
+
+  #startWaiters(): void {
+    while (this.#waitingCount > 0) {
+      const [clientId, backlog] = this.#backlogs.entries().next().value as [ClientId, Backlog];
+      const waiter = backlog.oldest;
+      const now = performance.now();
+      if (backlog.isStanding(now)) {
+        this.#standingAt = now;
+      }
+      if (now > waiter.startBy || waiter.signal?.aborted === true) {
+        // A refusal uses no turn, or a batch would wait for one for each of its operations.
+        waiter.end(waiter.signal?.reason ?? REJECTIONS["queue-timeout"]);
+        continue;
+      }
+      if (!this.#hasRoomFor(waiter.weight)) {
+        return;
+      }
+
+      if (now - waiter.queuedAt <= TARGET_DELAY_MS) {
+        backlog.promptAt = now;
+      }
+      this.#backlogs.delete(clientId);
+      this.#backlogs.set(clientId, backlog);
+      this.overdraw(waiter.weight);
+      waiter.end();
+    }
+  }
+
+  #hasRoomFor(weight: number): boolean {
+    const fits = this.#usedWeight === 0 || this.#usedWeight + weight <= this.#capacity;
+    return fits && !this.#isPaused && this.#runningCount < this.#maxRunning;
+  }
+}

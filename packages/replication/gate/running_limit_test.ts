@@ -1,0 +1,60 @@
+import { performance } from "@dnd/async";
+import { expect } from "chai";
+import { useVirtualTime } from "./_test_utils.ts";
+import { ClientRequest } from "./client_request.ts";
+import { FairQueue } from "./fair_queue.ts";
+import { RunningLimit } from "./running_limit.ts";
+
+const STEP_MS = 50;
+
+describe("RunningLimit", () => {
+  const time = useVirtualTime();
+
+  /**
+   * Keeps a queue full for 20 s, and returns how many operations run at the end.
+   *
+   * @param latencyOf how long an operation takes, given how many are running
+   */
+  async function settle(
+    latencyOf: (runningCount: number) => number,
+    { isSaturated }: { isSaturated: boolean },
+  ): Promise<number> {
+    const queue = new FairQueue(1_000);
+    const limit = new RunningLimit(queue);
+    let running: number[] = [];
+
+    for (let elapsedMs = 0; elapsedMs < 20_000; elapsedMs += STEP_MS) {
+      while (queue.waitingCount < 1_000) {
+        void queue.acquire(new ClientRequest()).then(() => running.push(performance.now()));
+      }
+      limit.recordWait();
+      if (isSaturated) {
+        // Unlike a tick, this runs the timers only afterwards, and so late.
+        time.clock.jump(STEP_MS);
+      }
+      await time.clock.tickAsync(isSaturated ? 0 : STEP_MS);
+
+      const endsBefore = performance.now() - latencyOf(running.length);
+      const ended = running.filter((startedAt) => startedAt <= endsBefore);
+      running = running.slice(ended.length);
+      for (const startedAt of ended) {
+        limit.recordEnd(performance.now() - startedAt);
+        queue.release();
+      }
+    }
+    return queue.runningCount;
+  }
+
+  it("runs as many operations as a saturated CPU ends in about 300 ms", async () => {
+    expect(await settle((count) => count * 10, { isSaturated: true })).to.be.within(15, 45);
+    expect(await settle((count) => count, { isSaturated: true })).to.be.within(150, 450);
+  });
+
+  it("runs a few however slow the CPU is", async () => {
+    expect(await settle((count) => count * 500, { isSaturated: true })).to.equal(16);
+  });
+
+  it("does not limit operations that are slow because the replicas are far away", async () => {
+    expect(await settle(() => 800, { isSaturated: false })).to.equal(1_000);
+  });
+});
