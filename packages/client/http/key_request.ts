@@ -7,18 +7,18 @@ import {
   type WireOperation,
   type WireResult,
 } from "@dnd/api";
-import { allowsMinority, isLevelOne, nodeTimeout } from "./consistency.ts";
+import { isLevelOne, nodeTimeout } from "./consistency.ts";
 import { decodeResults, type WireWriteResult } from "./decode.ts";
-import type { Call, CallDescription } from "./failover/call.ts";
+import type { Call } from "./failover/call.ts";
 import type { Answer } from "./failover/decide.ts";
 import type { Send } from "./delivery/send.ts";
-import type { Endpoint } from "./failover/endpoint.ts";
+import type { Slot } from "./delivery/plan.ts";
 import type { Routing } from "./failover/node_selector.ts";
 import type { KeyCall } from "./key_call.ts";
-import { keyPath, type Query, withQuery } from "./paths.ts";
-import type { ApiResponse, RequestMessage } from "./request.ts";
+import { type Query, withQuery } from "./paths.ts";
+import type { ApiResponse } from "./request.ts";
 import { resultError } from "./request_errors.ts";
-import { LIVENESS, type Transport } from "./transport.ts";
+import type { Transport } from "./transport.ts";
 
 /**
  * A request tells the node to give up at 90% of the call's timeout. If less than this share is left
@@ -36,6 +36,7 @@ export interface KeyRequest extends Pick<BatchOptions, "r" | "w"> {
   /** Requests of one group take about the same time. */
   group: string;
   routing?: Routing | undefined;
+  slot: Slot;
   /** The headers of a batch. */
   headers?: Record<string, string> | undefined;
   /** Whether the calls have separate callers, and the request serves only to save work. */
@@ -54,15 +55,14 @@ export function sendKeyCalls(
   request: KeyRequest,
   onEnd?: () => void,
 ): void {
-  const { group, routing } = request;
+  const { group, routing, slot } = request;
   const route = calls.length === 1 ? calls[0]?.description.route : undefined;
   const transmit = (send: KeySend) =>
     route === undefined
       ? sendAsBatch(transport, send, request)
       : sendToRoute(transport, send, route);
-  const sendStandIn = (suspect: Endpoint) =>
-    transport.sendStandIn({ suspect, group }, standInFor(calls));
-  transport.deliver({ calls, transmit, group, isCheap: true, sendStandIn, routing }, onEnd);
+  const probe = calls.some(needsMajority) ? "has-majority" : "alive";
+  transport.deliver({ calls, transmit, group, isCheap: true, probe, routing, slot }, onEnd);
 }
 
 /** Tells the application if the answer that has ended a call is degraded. */
@@ -156,7 +156,10 @@ function toAnswer({ description: { op, kind } }: Call<KeyCall>, value: unknown):
 }
 
 /** The node must give up before the client does, or it could not report an outcome. */
-export function queryOf({ calls, attempt }: Send, request: Omit<KeyRequest, "group">): Query {
+export function queryOf(
+  { calls, attempt }: Send,
+  request: Pick<KeyRequest, "r" | "w" | "isShared">,
+): Query {
   const { r, w, isShared } = request;
   const remainingMs = Math.max(Math.min(...calls.map(({ limit }) => limit.remainingMs)), 1);
   const fullMs = (calls[0] as Call).limit.timeoutMs;
@@ -169,25 +172,7 @@ export function queryOf({ calls, attempt }: Send, request: Omit<KeyRequest, "gro
   return { w, r, timeout: nodeTimeout(timeoutMs), attempt };
 }
 
-/** Returns a small read that hangs wherever the calls would, also on a node that is cut off. */
-export function standInFor(
-  calls: readonly Call<CallDescription & { key: string }>[],
-): RequestMessage {
-  // If a node has found no quorum, none would pass that test. Look for the silent ones then.
-  const lacksQuorum = calls.some(({ error }) => error?.code === "quorum-unavailable");
-  const sample = calls
-    .map(({ description }) => description)
-    .find(({ kind, level }) => kind === "update" || !isLevelOne(level));
-  if (sample === undefined || lacksQuorum) {
-    return LIVENESS;
-  }
-
-  const { key, kind, level } = sample;
-  const r = kind !== "update" && allowsMinority(level) ? level : "quorum";
-  try {
-    return { method: "HEAD", path: withQuery(keyPath("/kv", key), { r }) };
-  } catch {
-    // The key is invalid, or cannot be part of a path.
-    return LIVENESS;
-  }
+/** A node that is cut off from its peers can serve only the calls that need none of them. */
+function needsMajority({ description: { kind, level } }: Call): boolean {
+  return kind === "update" || !isLevelOne(level);
 }

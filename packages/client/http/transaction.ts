@@ -13,11 +13,11 @@ import {
 } from "@dnd/api";
 import { decodeBatchResult, decodeRawResult, decodeResults } from "./decode.ts";
 import { encodeTransactionOperation } from "./encode.ts";
-import { Call, type CallDescription } from "./failover/call.ts";
+import { Call } from "./failover/call.ts";
 import type { Answer } from "./failover/decide.ts";
 import type { Send } from "./delivery/send.ts";
-import type { Endpoint } from "./failover/endpoint.ts";
-import { queryOf, standInFor } from "./key_request.ts";
+import type { Slot } from "./delivery/plan.ts";
+import { queryOf } from "./key_request.ts";
 import { withQuery } from "./paths.ts";
 import type { ApiResponse } from "./request.ts";
 import type { AutoBatcher } from "./batching/auto_batcher.ts";
@@ -99,27 +99,25 @@ async function deliver(
   const key = transport.nodes.mostContended(keys) ?? keys[0] ?? "";
   const kind = operations.every(isReadOnly) ? "read" : "update";
   const limit = new TimeLimit({ signal, timeoutMs }, transport.closing);
-  const call = new Call<CallDescription & { key: string }>(
-    { action: "run the transaction", kind, key, keys, level: "quorum" },
-    limit,
-  );
+  const call = new Call({ action: "run the transaction", kind, key, keys, level: "quorum" }, limit);
 
   const group = `transaction ${kind} ${w}`;
   const reply = call.wait<Reply>();
-  const start = () => {
+  const routing = transport.nodes.routingOf(key);
+  const start = (slot: Slot) => {
     transport.deliver({
       calls: [call],
       transmit: (send) => transmit(transport, send, body, w),
       group,
       isCheap: true,
-      routing: transport.nodes.routingOf(key),
-      sendStandIn: (suspect: Endpoint) =>
-        transport.sendStandIn({ suspect, group }, standInFor([call])),
+      probe: "has-majority",
+      routing,
+      slot,
     });
     return reply;
   };
   const size = { operationCount: operations.length, sizeBytes: text.length };
-  const send = () => sendInWindow(transport, { group, limit, ...size }, start);
+  const send = () => sendInWindow(transport, { group, calls: [call], routing, ...size }, start);
   void (batcher?.sendInOrder({ kind: "transaction", operations, limit }, send) ?? send());
 
   try {

@@ -1,6 +1,6 @@
 // Any node can coordinate any request, so a request that one node fails is sent to the next.
 // delivery/delivery.ts decides when and where. This file makes each send, and holds what all the
-// requests of a client share: the nodes, the cluster's time and the hedge delays.
+// requests of a client share: the nodes, the cluster's time, the hedge delays and the budget.
 import {
   CONTENDED_HEADER,
   type ConsistencyLevel,
@@ -15,8 +15,9 @@ import { Call } from "./failover/call.ts";
 import { Delivery } from "./delivery/delivery.ts";
 import type { DeliveryPlan } from "./delivery/plan.ts";
 import type { Send } from "./delivery/send.ts";
-import type { Endpoint } from "./failover/endpoint.ts";
 import { HedgeDelay } from "./delivery/hedge_delay.ts";
+import { Probes } from "./delivery/probes.ts";
+import { RetryBudget } from "./delivery/retry_budget.ts";
 import { NodeSelector } from "./failover/node_selector.ts";
 import { type Get, type HttpClient, type HttpResponse, isFromNode } from "./runtime/http_client.ts";
 import type { ApiRequest, ApiResponse, RequestMessage } from "./request.ts";
@@ -26,13 +27,10 @@ import { TimeLimit } from "./time_limit.ts";
 /** A send that cannot connect ends this early, so that it is known to have had no effect. */
 const MAX_CONNECT_SHARE = 0.5;
 
-/** How long a stand-in waits after its hedge delay. */
-const STAND_IN_TIMEOUT_MS = 2_000;
-
 const CONTENDED_HEADER_NAME = CONTENDED_HEADER.toLowerCase();
 
 /** The cheapest request that a node answers. */
-export const LIVENESS: RequestMessage = { method: "GET", path: "/health" };
+const LIVENESS: RequestMessage = { method: "GET", path: "/health" };
 
 export interface TransportOptions {
   /** At least one base URL, without a trailing slash. The first is preferred. */
@@ -57,12 +55,14 @@ export class Transport {
   /** Aborts when the transport closes. */
   readonly closing: AbortSignal;
   readonly nodes: NodeSelector;
+  readonly probes: Probes;
   readonly clock: ClusterClock = new ClusterClock();
   /** Tells the application of a degraded answer that it is about to get. */
   readonly reportDegraded: (answer: DegradedAnswer) => void;
   readonly #options: TransportOptions;
   readonly #closer = new AbortController();
   readonly #delays = new Map<string, HedgeDelay>();
+  readonly #budget = new RetryBudget();
   #clockSync: Promise<void> | undefined;
 
   constructor(options: TransportOptions) {
@@ -81,6 +81,7 @@ export class Transport {
       return http.request(url, { ...request, channel, needsNewConnection });
     };
     this.nodes = new NodeSelector(urls, { get, closing: this.closing });
+    this.probes = new Probes(this.nodes, this.#budget);
   }
 
   /** Aborts all pending requests. Later requests fail with the code `closed`. */
@@ -99,15 +100,20 @@ export class Transport {
   }
 
   /** Calls `run` for each send of a request, and returns the result of the one that wins. */
-  retry<T>(request: ApiRequest, run: (send: Send) => Promise<T>): Promise<T> {
-    // Long work has a long hedge delay, which its stand-ins must not inherit.
-    const [group, standInGroup] =
-      request.isCheap === true ? [request.action, request.action] : ["long work", "stand-in"];
-    const sendStandIn = (suspect: Endpoint) => this.sendStandIn({ suspect, group: standInGroup });
-    return this.#call(request, run, {
-      group,
-      sendStandIn: this.urls.length > 1 ? sendStandIn : undefined,
-    });
+  async retry<T>(request: ApiRequest, run: (send: Send) => Promise<T>): Promise<T> {
+    const { action, isWrite, isCheap = false, timeoutMs = this.defaultTimeoutMs } = request;
+    const limit = new TimeLimit({ ...request, timeoutMs }, this.closing);
+    const call = new Call({ action, kind: isWrite ? "once" : "read" }, limit);
+    const transmit = async (send: Send) => [{ value: await run(send) }];
+    const group = isCheap ? action : "long work";
+    const probe = this.nodes.hasOneUrl ? undefined : "alive";
+
+    try {
+      this.deliver({ calls: [call], transmit, group, isCheap, probe });
+      return await call.wait<T>();
+    } finally {
+      limit.deadline.release();
+    }
   }
 
   /** Gets calls answered. `onEnd` is called when all have settled. */
@@ -118,28 +124,9 @@ export class Transport {
     );
     const syncClock = (timeoutMs: number) => this.#syncClock(timeoutMs);
     const { mayResend } = this.#options.http;
-    new Delivery(
-      plan,
-      { nodes: this.nodes, clock: this.clock, delay, mayResend, syncClock },
-      onEnd,
-    );
-  }
-
-  /** Hedges a small read. If another node answers it first, the client leaves the suspect. */
-  sendStandIn(
-    plan: { suspect: Endpoint; group: string },
-    message: RequestMessage = LIVENESS,
-  ): void {
-    const request: ApiRequest = {
-      ...message,
-      action: "check a node",
-      isWrite: false,
-      isCheap: true,
-      acceptedStatuses: [403, 404],
-      timeoutMs: STAND_IN_TIMEOUT_MS + 2 * (this.#delays.get(plan.group)?.ms ?? 0),
-    };
-    // If no node answers, the calls that are waiting report that.
-    this.#call(request, (send) => this.exchange(request, send), plan).catch(() => {});
+    const { nodes, clock, probes } = this;
+    const context = { nodes, clock, delay, budget: this.#budget, probes, mayResend, syncClock };
+    new Delivery(plan, context, onEnd);
   }
 
   /** Makes one send. Throws if the response has an error status, or is not from a node. */
@@ -148,24 +135,6 @@ export class Transport {
     const body = await response.bytes();
     send.isDegraded = isDegraded(response);
     return { headers: response.headers, body };
-  }
-
-  async #call<T>(
-    request: ApiRequest,
-    run: (send: Send) => Promise<T>,
-    plan: Pick<DeliveryPlan<Call>, "group" | "sendStandIn" | "suspect">,
-  ): Promise<T> {
-    const { action, isWrite, isCheap = false, timeoutMs = this.defaultTimeoutMs } = request;
-    const limit = new TimeLimit({ ...request, timeoutMs }, this.closing);
-    const call = new Call({ action, kind: isWrite ? "once" : "read" }, limit);
-    const transmit = async (send: Send) => [{ value: await run(send) }];
-
-    try {
-      this.deliver({ ...plan, calls: [call], transmit, isCheap });
-      return await call.wait<T>();
-    } finally {
-      limit.deadline.release();
-    }
   }
 
   /** Like {@linkcode exchange}, but leaves the body to the caller. */

@@ -5,19 +5,21 @@
 // earlier writes of its key, and a write also for the earlier reads. A transaction or an explicit
 // batch is a request of its own, but has a place in the queue of each of its keys.
 //
-// The requests in flight are limited by a window, and excess calls wait in the client. A call that
-// times out while it waits here is known not to have been applied, whereas one that times out in
-// the queues of a node has an unknown outcome.
+// The requests in flight are limited in number (gathering.ts) and in weight (send_window.ts), and
+// excess calls wait here.
 import { DndError, MAX_VALUE_BYTES_HEADER } from "@dnd/api";
 import { InFlightMap, performance, setImmediate } from "@dnd/async";
 import { allowsMinority, isLevelOne } from "../consistency.ts";
+import type { Slot } from "../delivery/plan.ts";
 import { Call } from "../failover/call.ts";
 import { isTransient } from "../failover/decide.ts";
+import type { RecentLatency } from "../failover/recent_latency.ts";
 import type { KeyCall } from "../key_call.ts";
 import { reportIfDegraded, sendKeyCalls } from "../key_request.ts";
 import { TimeLimit } from "../time_limit.ts";
 import type { Transport } from "../transport.ts";
-
+import { Backlog } from "./backlog.ts";
+import { Gathering } from "./gathering.ts";
 import {
   type Access,
   accessByKey,
@@ -27,7 +29,6 @@ import {
   type Place,
 } from "./key_order.ts";
 import {
-  addWeight,
   type Batch,
   isWorthSending,
   type KeyQueue,
@@ -35,9 +36,11 @@ import {
   mayJoin,
   type QueuedCall,
   REQUEST_WEIGHT,
+  tryPass,
   weightOf,
   type Window,
 } from "./queued_call.ts";
+import { SendWindow } from "./send_window.ts";
 
 /** A larger call would delay the others while it is uploaded, and gains little from a batch. */
 const MAX_CALL_BYTES = 16 * 1024;
@@ -45,6 +48,9 @@ const MAX_CALL_BYTES = 16 * 1024;
 /** A larger value would delay the other results of a batch, so its get is repeated alone. */
 const MAX_RESULT_BYTES = 64 * 1024;
 const BATCH_HEADERS = { [MAX_VALUE_BYTES_HEADER]: String(MAX_RESULT_BYTES) };
+
+/** Is scheduled to cause a flush, if no queue has changed. */
+const NO_QUEUE: KeyQueue = new Set();
 
 interface BatcherOptions {
   /** If false, each call is a request of its own, and does not wait for others on its key. */
@@ -56,19 +62,19 @@ interface BatcherOptions {
 export class AutoBatcher {
   readonly #transport: Transport;
   readonly #autoBatch: boolean;
-  readonly #maxWindowWeight: number;
+  readonly #isBounded: boolean;
   readonly #queues = new InFlightMap<string, KeyQueue>();
   readonly #windows = new Map<string, Window>();
+  readonly #gatherings = new Map<string, Map<string, Gathering>>();
   /** The queues that have changed in this turn. */
   #changed = new Set<KeyQueue>();
 
   constructor(transport: Transport, { autoBatch, isBounded }: BatcherOptions) {
     this.#transport = transport;
     this.#autoBatch = autoBatch;
-    this.#maxWindowWeight = isBounded ? MAX_WINDOW_WEIGHT : Infinity;
-    // After a failover, blocked calls may fit into the windows for the new node. No queue has
-    // changed, so an empty one is scheduled to trigger a flush.
-    transport.nodes.onChange(() => this.#schedule(new Set()));
+    this.#isBounded = isBounded;
+    // After a failover, blocked calls may fit into the windows for the new node.
+    transport.nodes.onChange(() => this.#flushIfBlocked());
   }
 
   /** Sends a call after the earlier calls on its key. */
@@ -79,14 +85,16 @@ export class AutoBatcher {
     const queue = this.#queues.get(key) ?? new Set();
     // Only the coordinator of a write at `w=one` is sure to see it, so such calls stay at home.
     const staysAtHome = isLevelOne(level) && !(kind === "update" && nodes.isContended(key));
+    const isAlone = !this.#autoBatch || !isShareable || sizeBytes > MAX_CALL_BYTES;
     const queued: QueuedCall = {
       call: new Call(description, limit),
       queue,
-      window: this.#windowOf(description, sizeBytes),
+      window: this.#windowOf(description, sizeBytes, isAlone),
       weight: weightOf(sizeBytes),
       routing: staysAtHome ? undefined : nodes.routingOf(key),
-      isAlone: !this.#autoBatch || !isShareable || sizeBytes > MAX_CALL_BYTES,
+      isAlone,
       hasAwaitedReads: false,
+      hasJoined: false,
       batch: undefined,
       lead: () => {},
     };
@@ -103,9 +111,10 @@ export class AutoBatcher {
         throw error;
       }
       queued.call = new Call(description, limit);
-      queued.window = this.#windowOf(description, aloneBytes);
+      queued.window = this.#windowOf(description, aloneBytes, true);
       queued.weight = weightOf(aloneBytes);
       queued.isAlone = true;
+      queued.hasJoined = false;
       queued.batch = undefined;
       return await this.#awaitResult<T>(queued);
     } finally {
@@ -160,22 +169,22 @@ export class AutoBatcher {
     return queued.call.wait<T>();
   }
 
-  #windowOf({ level, kind }: KeyCall, sizeBytes: number): Window {
+  #windowOf({ level, kind }: KeyCall, sizeBytes: number, isAlone: boolean): Window {
     // Without a majority, an update would hold up the calls of its batch that need none.
     const group = `${level} ${kind === "update" && allowsMinority(level) ? "updates" : "calls"}`;
-    const isLarge = sizeBytes > MAX_CALL_BYTES;
-    const name = `${isLarge ? "large" : "small"} ${kind === "read" ? "read" : "write"} ${group}`;
-    return this.#windows.getOrInsertComputed(name, () => ({
-      name,
-      group,
-      level,
-      weights: new Map(),
-      blocked: new Map(),
-    }));
-  }
-
-  #isFull({ weights }: Window, url: string): boolean {
-    return (weights.get(url) ?? 0) >= this.#maxWindowWeight;
+    const small = isAlone ? "lone" : "shared";
+    const size = sizeBytes > MAX_CALL_BYTES ? "large" : small;
+    const name = `${size} ${kind === "read" ? "read" : "write"} ${group}`;
+    return this.#windows.getOrInsertComputed(name, () => {
+      const maxWeight = this.#isBounded ? MAX_WINDOW_WEIGHT : Infinity;
+      const requests = new SendWindow({ maxWeight, onRoom: () => this.#flushIfBlocked() });
+      const gatherings =
+        this.#isBounded && !isAlone
+          ? this.#gatherings.getOrInsertComputed(group, () => new Map())
+          : undefined;
+      const backlog = new Backlog(this.#transport.nodes.latency);
+      return { name, group, level, requests, backlog, gatherings, blocked: new Map() };
+    });
   }
 
   #dequeue(queued: QueuedCall): void {
@@ -202,6 +211,12 @@ export class AutoBatcher {
     this.#changed.add(queue);
   }
 
+  #flushIfBlocked(): void {
+    if (this.#windows.values().some(({ blocked }) => blocked.size > 0)) {
+      this.#schedule(NO_QUEUE);
+    }
+  }
+
   #flush(): void {
     const changed = this.#changed;
     this.#changed = new Set();
@@ -216,7 +231,7 @@ export class AutoBatcher {
     const { nodes } = this.#transport;
     for (const [fullUrl, queues] of window.blocked) {
       for (const [queue, { routing }] of queues) {
-        if (nodes.preferredUrl(routing) === fullUrl && this.#isFull(window, fullUrl)) {
+        if (nodes.preferredUrl(routing) === fullUrl && !tryPass(window, fullUrl)) {
           break;
         }
         queues.delete(queue);
@@ -255,6 +270,10 @@ export class AutoBatcher {
       const { call, window } = queued;
       const { kind, sizeBytes } = call.description;
       const isSent = queued.batch !== undefined;
+      if (!isSent && window.backlog.isTooLate(call.limit, queued)) {
+        call.failUnsent();
+        continue;
+      }
       if (!isSent && !isWorthSending(queued, now)) {
         // This call will never be sent. If a write held up the next one until its own timeout, that
         // one would be too late as well, and so on for as long as the key is written.
@@ -275,9 +294,8 @@ export class AutoBatcher {
       }
 
       const url = this.#transport.nodes.preferredUrl(queued.routing);
-      if (this.#isFull(window, url)) {
-        window.blocked.getOrInsertComputed(url, () => new Map()).set(queue, queued);
-        return;
+      if (!tryPass(window, url)) {
+        return block(queued, url);
       }
 
       const followsWrite: boolean = batchOfWrite !== undefined;
@@ -290,14 +308,17 @@ export class AutoBatcher {
       } else if (!followsWrite) {
         batch = { url, members: [queued], bytes: 0, isRefused: false };
         batches.push(batch);
-        addWeight(window, url, REQUEST_WEIGHT);
+        window.requests.reserve(url, REQUEST_WEIGHT);
       } else {
         return;
       }
 
       batch.bytes += sizeBytes;
-      addWeight(window, url, queued.weight);
+      window.requests.reserve(url, queued.weight);
       queued.batch = batch;
+      if (queued.hasJoined) {
+        window.backlog.recordSend();
+      }
       if (call.isWrite) {
         batchOfWrite = batch;
       }
@@ -305,8 +326,8 @@ export class AutoBatcher {
   }
 
   #send(batch: Batch): void {
-    const { url, members } = batch;
-    const [{ call, window, queue, routing }] = members;
+    const { members } = batch;
+    const [{ call, window, routing }] = members;
     const isShared = members.length > 1;
     const { r, w } = isShared ? { r: window.level, w: window.level } : call.description.options;
     // A write takes longer than the reads in its batch, so it decides the hedge delay.
@@ -315,22 +336,47 @@ export class AutoBatcher {
       batch.isRefused = isShared && error !== undefined && !isTransient(error);
     };
     const headers = isShared ? BATCH_HEADERS : undefined;
-    const request = { r, w, group, routing, headers, isShared, onBatchResponse };
+    const slot = openSlot(batch, this.#transport.nodes.latency);
+    const request = { r, w, group, routing, slot, headers, isShared, onBatchResponse };
 
-    // A member's window and weight change if it is sent again alone.
-    const charges = members.map(({ window, weight }) => ({ window, weight }));
     batch.ended = new Promise((resolve) => {
       const calls = members.map((member) => member.call);
       sendKeyCalls(this.#transport, calls, request, () => {
-        addWeight(window, url, -REQUEST_WEIGHT);
-        charges.forEach((charge) => addWeight(charge.window, url, -charge.weight));
-        if (charges.some((charge) => charge.window.blocked.size > 0)) {
-          this.#schedule(queue);
-        }
+        slot.release();
         resolve();
       });
     });
   }
+}
+
+/** Lets the queue of a call wait for room in its window. */
+function block(queued: QueuedCall, url: string): void {
+  const { blocked, backlog } = queued.window;
+  if (!queued.hasJoined) {
+    queued.hasJoined = true;
+    backlog.join({ isEmpty: blocked.size === 0 });
+  }
+  const waiting = blocked.getOrInsertComputed(url, () => new Map());
+  waiting.set(queued.queue, queued);
+}
+
+/** Opens the request of a batch in the windows of all its calls. */
+function openSlot({ url, members }: Batch, latency: RecentLatency): Slot {
+  const weights = new Map([[members[0].window, REQUEST_WEIGHT]]);
+  for (const { window, weight } of members) {
+    weights.set(window, (weights.get(window) ?? 0) + weight);
+  }
+  const slots = Array.from(weights, ([{ requests }, weight]) => requests.open(url, weight));
+  let end = members[0].window.gatherings
+    ?.getOrInsertComputed(url, () => new Gathering(latency))
+    .open();
+  return {
+    release(refusal) {
+      end?.({ isRefused: refusal !== undefined });
+      end = undefined;
+      slots.forEach((slot) => slot.release(refusal));
+    },
+  };
 }
 
 /** If a call has failed only because it shared a batch, returns its size when sent alone. */

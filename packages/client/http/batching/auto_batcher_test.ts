@@ -145,7 +145,7 @@ describe("AutoBatcher", () => {
       await client.close();
 
       const unsent = (await Promise.all(puts)).filter(({ outcome }) => outcome === "not-applied");
-      expect(unsent.length).to.be.within(2000, 2900);
+      expect(unsent.length).to.be.within(2800, 2990);
     });
   }
 
@@ -168,7 +168,7 @@ describe("AutoBatcher", () => {
   it("sends many small explicit batches at once", async () => {
     const { node } = fixture;
     const client = createClient({ urls: [node.url] });
-    const deletes = Array.from({ length: 100 }, () => ({ op: "delete", key: "a" }) as const);
+    const deletes = Array.from({ length: 10 }, () => ({ op: "delete", key: "a" }) as const);
     const batches = Array.from({ length: 20 }, () => rejectionOf(client.batch(deletes)));
 
     await nextBatch(node);

@@ -14,6 +14,7 @@ import {
   type WireOperation,
   type WireResult,
 } from "@dnd/api";
+import type { Slot } from "../delivery/plan.ts";
 import { Call } from "../failover/call.ts";
 import { type KeyCall, operationCall } from "../key_call.ts";
 import { reportIfDegraded, sendKeyCalls } from "../key_request.ts";
@@ -67,9 +68,9 @@ export async function sendBatch(
   const group = `batch ${calls.some(({ isWrite }) => isWrite) ? "write" : "read"} ${levels}`;
   const outcomes = new Map(calls.map((call) => [call, settled(call.wait<WireResult>())]));
 
-  const sendPhases = async () => {
+  const sendPhases = async (slot: Slot) => {
     for (const phase of phases) {
-      sendKeyCalls(transport, phase, { r, w, group, onBatchResponse });
+      sendKeyCalls(transport, phase, { r, w, group, slot, onBatchResponse });
       const [first] = await Promise.all(phase.map(async (call) => outcomes.get(call)));
       // A batch that was refused as a whole must not be applied in part.
       if (!isAnswered && first instanceof DndError) {
@@ -79,7 +80,7 @@ export async function sendBatch(
   };
   const sizeBytes = calls.reduce((sum, { description }) => sum + description.sizeBytes, 0);
   await batcher.sendInOrder({ kind: "batch", operations, limit }, () =>
-    sendInWindow(transport, { group, operationCount: calls.length, sizeBytes, limit }, sendPhases),
+    sendInWindow(transport, { group, calls, operationCount: calls.length, sizeBytes }, sendPhases),
   );
   const results = await Promise.all(outcomes.values()).finally(() => limit.deadline.release());
 

@@ -3,24 +3,22 @@
 import type { ConsistencyLevel } from "@dnd/api";
 import type { Call } from "../failover/call.ts";
 import type { Routing } from "../failover/node_selector.ts";
+import { MIN_REMAINING_SHARE } from "../failover/recent_latency.ts";
 import type { KeyCall } from "../key_call.ts";
+import type { Backlog } from "./backlog.ts";
+import type { Gathering } from "./gathering.ts";
 import type { Place } from "./key_order.ts";
+import type { SendWindow } from "./send_window.ts";
 
 /** A node treats a batch within these limits as a small request. */
 const MAX_BATCH_CALLS = 250;
 const MAX_BATCH_BYTES = 128 * 1024;
 
 /**
- * A write that has waited for its turn is sent only if this share of its timeout is left. With
- * less, it would probably time out in flight, with the outcome `unknown` instead of `not-applied`.
- */
-const MIN_REMAINING_SHARE = 0.2;
-
-/**
  * Calls share a batch only if their remaining times differ by less than this factor, because the
  * whole batch gets the timeout of its most urgent call.
  */
-const MAX_TIMEOUT_RATIO = 1.2;
+const MAX_TIMEOUT_RATIO = 1.5;
 
 // A window is measured in units of weight. A call weighs one unit, and another for this many bytes.
 // A full window of 4 MiB crosses a link of 5 Mbit/s within the default timeout.
@@ -41,6 +39,8 @@ export interface QueuedCall {
   isAlone: boolean;
   /** Whether the call is a write that has waited directly behind reads. */
   hasAwaitedReads: boolean;
+  /** Whether it has joined the backlog of its window. */
+  hasJoined: boolean;
   /** Undefined until the call is sent. */
   batch: Batch | undefined;
   /** Sends a batch in the asynchronous context of this call, for the sake of a custom `fetch`. */
@@ -60,8 +60,8 @@ export interface Batch {
 
 /**
  * Limits the requests in flight. Reads and writes have separate windows for each consistency level.
- * A hung replica therefore blocks only the calls that wait for it. Large calls have their own
- * windows too.
+ * A hung replica therefore blocks only the calls that wait for it. Large calls, and others that
+ * need a request of their own, have their own windows too.
  */
 export interface Window {
   name: string;
@@ -69,8 +69,11 @@ export interface Window {
   group: string;
   /** The consistency level of its batches. Undefined for the node's default. */
   level: ConsistencyLevel | undefined;
-  /** The weight of the requests in flight, by the URL to which they were first sent. */
-  weights: Map<string, number>;
+  /** A request counts for the URL to which it was first sent. */
+  requests: SendWindow;
+  backlog: Backlog;
+  /** By URL, and shared by the windows of a group. Absent if its calls cannot share requests. */
+  gatherings: Map<string, Gathering> | undefined;
   /**
    * The queues that wait for room, the oldest first, each with the call that did not fit. They are
    * kept by the URL that was full, so that a slow node holds up no call for another.
@@ -82,8 +85,9 @@ export function weightOf(sizeBytes: number): number {
   return 1 + Math.floor(sizeBytes / BYTES_PER_UNIT);
 }
 
-export function addWeight({ weights }: Window, url: string, weight: number): void {
-  weights.set(url, (weights.get(url) ?? 0) + weight);
+/** Whether a call may leave for a node now. If not, the window reports when it may. */
+export function tryPass({ requests, gatherings }: Window, url: string): boolean {
+  return requests.tryPass(url, gatherings?.get(url)?.opensAt);
 }
 
 export function isWorthSending({ call, hasAwaitedReads }: QueuedCall, now: number): boolean {

@@ -1,34 +1,106 @@
-// Limits the batches and the transactions in flight for each level: to four of the largest, or to
-// about 4 MiB. The rest wait in the client, where a timeout leaves no doubt about their outcome.
-import { Semaphore } from "@dnd/async";
+// Limits the explicit batches and the transactions in flight for each level: to four of the
+// largest, or to about 4 MiB. The rest wait in the client, in order.
+import type { Slot } from "../delivery/plan.ts";
+import type { Call } from "../failover/call.ts";
+import type { Routing } from "../failover/node_selector.ts";
 import type { TimeLimit } from "../time_limit.ts";
 import type { Transport } from "../transport.ts";
+import { Backlog } from "./backlog.ts";
+import { SendWindow } from "./send_window.ts";
 
 const MAX_WINDOW_WEIGHT = 4_096;
 const REQUEST_WEIGHT = 16;
 const BYTES_PER_UNIT = 1_024;
 
-const windowsByTransport = new WeakMap<Transport, Map<string, Semaphore>>();
+const queuesByTransport = new WeakMap<Transport, Map<string, RequestQueue>>();
 
 interface WindowedRequest {
   /** The requests of one group share a window. */
   group: string;
+  /** They share one time limit. */
+  calls: readonly Call[];
   operationCount: number;
   sizeBytes: number;
-  limit: TimeLimit;
+  routing?: Routing | undefined;
 }
 
-/** Calls `send` once there is room, unless the time is up before. It never rejects. */
+interface Waiter extends WindowedRequest {
+  limit: TimeLimit;
+  /** Receives no slot if the request must not be sent. */
+  resolve(slot: Slot | undefined): void;
+}
+
+/** Calls `send` once there is room, unless its calls have ended before. It never rejects. */
 export async function sendInWindow(
   transport: Transport,
-  { group, operationCount, sizeBytes, limit }: WindowedRequest,
-  send: () => Promise<unknown>,
+  request: WindowedRequest,
+  send: (slot: Slot) => Promise<unknown>,
 ): Promise<void> {
-  const window = windowsByTransport
+  const slot = await queuesByTransport
     .getOrInsertComputed(transport, () => new Map())
-    .getOrInsertComputed(group, () => new Semaphore(MAX_WINDOW_WEIGHT));
+    .getOrInsertComputed(request.group, () => new RequestQueue(transport))
+    .acquire(request);
+  if (slot !== undefined) {
+    // Each call reports its own failure.
+    await send(slot).catch(() => {});
+    slot.release();
+  }
+}
 
-  const weight = Math.floor(REQUEST_WEIGHT + Math.max(operationCount, sizeBytes / BYTES_PER_UNIT));
-  // Each call reports its own failure, including the end of its time limit during this wait.
-  await window.run(send, { weight, signal: limit.deadline.signal }).catch(() => {});
+class RequestQueue {
+  readonly #transport: Transport;
+  readonly #backlog: Backlog;
+  /** The oldest comes first. */
+  readonly #waiters = new Set<Waiter>();
+  readonly #window = new SendWindow({
+    maxWeight: MAX_WINDOW_WEIGHT,
+    onRoom: () => this.#startWaiters(),
+  });
+
+  constructor(transport: Transport) {
+    this.#transport = transport;
+    this.#backlog = new Backlog(transport.nodes.latency);
+    transport.nodes.onChange(() => this.#startWaiters());
+  }
+
+  async acquire(request: WindowedRequest): Promise<Slot | undefined> {
+    const limit = request.calls[0]?.limit;
+    if (limit === undefined) {
+      return undefined;
+    }
+
+    this.#backlog.join({ isEmpty: this.#waiters.size === 0 });
+    const { promise, resolve } = Promise.withResolvers<Slot | undefined>();
+    const waiter = { ...request, limit, resolve };
+    this.#waiters.add(waiter);
+    this.#startWaiters();
+
+    return limit.deadline.wait(promise).catch(() => {
+      this.#waiters.delete(waiter);
+      // The slot may have been granted in the same tick.
+      void promise.then((slot) => slot?.release());
+      return undefined;
+    });
+  }
+
+  #startWaiters(): void {
+    for (const waiter of this.#waiters) {
+      const { calls, operationCount, sizeBytes, routing } = waiter;
+      const url = this.#transport.nodes.preferredUrl(routing);
+      if (!this.#window.tryPass(url)) {
+        return;
+      }
+
+      this.#waiters.delete(waiter);
+      if (this.#backlog.isTooLate(waiter.limit, { hasJoined: true })) {
+        calls.forEach((call) => call.failUnsent());
+        waiter.resolve(undefined);
+      } else {
+        const weight = REQUEST_WEIGHT + Math.max(operationCount, sizeBytes / BYTES_PER_UNIT);
+        this.#backlog.recordSend();
+        this.#window.reserve(url, Math.floor(weight));
+        waiter.resolve(this.#window.open(url, Math.floor(weight)));
+      }
+    }
+  }
 }

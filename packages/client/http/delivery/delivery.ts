@@ -5,10 +5,11 @@
 // 2. The first final answer wins, and a tag keeps the other sends of a write from counting.
 // 3. If a later send wins, the client leaves the earlier nodes, and repeats their pending calls.
 // 4. Only one of a node's requests is hedged in each delay, which grows with the latency. If a
-//    request is too costly or unsafe to repeat, a small read is hedged as its *stand-in*.
+//    request is too costly or unsafe to repeat, its node is probed instead (probes.ts).
 // 5. The client returns to a node once that has passed its health checks (ejections.ts).
 // 6. A degraded answer counts as a failure, unless no node has a majority (majority_search.ts).
 // 7. Once every node has failed, a call waits, and tries them all again (rotations.ts).
+// 8. Whatever adds to the load is paid for, so overload is not multiplied (retry_budget.ts).
 import { DndError, TIMEOUT_ADVICE } from "@dnd/api";
 import { clearTimeout, performance, setImmediate, setTimeout } from "@dnd/async";
 import type { Call, Carrier } from "../failover/call.ts";
@@ -19,12 +20,13 @@ import { leaveLosers } from "./losers.ts";
 import { MajoritySearch } from "../failover/majority_search.ts";
 import type { Failure } from "../failover/node_selector.ts";
 import type { DeliveryContext, DeliveryPlan } from "./plan.ts";
+import { PROBE_INTERVAL_MS } from "./probes.ts";
 import { Rotations } from "./rotations.ts";
 import { openSend, passAnswers, selectCalls, type Send, transmitSend } from "./send.ts";
 import { createTags } from "../failover/tags.ts";
 
-/** How often a small read may stand in for the overdue requests of a node. */
-const STAND_IN_INTERVAL_MS = 500;
+/** A hedge of more calls would cost a node that is merely slow too much. */
+const MAX_HEDGED_CALLS = 32;
 
 /** How long a silent node may still answer. For some writes, nothing else can tell the outcome. */
 const LAST_CHANCE_MS = 2_000;
@@ -69,14 +71,17 @@ export class Delivery<C extends Call> implements Carrier {
 
   onAbandoned(hasTimedOut: boolean): void {
     // A caller may give up before the hedge delay, and its next call should not wait again. The
-    // request ends first, or the stand-in would take an idle connection that a timeout closes.
-    if (this.#endIfSettled(hasTimedOut)) {
-      this.#sendStandIns(this.#open);
+    // request ends first, or the probe would take an idle connection that a timeout closes.
+    if (!this.#endIfSettled(hasTimedOut)) {
+      return;
     }
-  }
+    this.#probe(this.#open);
 
-  get #isStandIn(): boolean {
-    return this.#plan.suspect !== undefined;
+    // Learn from a timeout too. If no response ever comes in time, every request would be hedged.
+    const [oldest] = this.#open;
+    if (hasTimedOut && oldest !== undefined && !oldest.isSilent) {
+      this.#context.delay.addSample(performance.now() - oldest.sentAt, oldest.delayMs);
+    }
   }
 
   #mayFindMajority({ description }: Call): boolean {
@@ -111,12 +116,17 @@ export class Delivery<C extends Call> implements Carrier {
       return this.#awaitClock(calls);
     }
 
-    const endpoint =
-      (this.#attempt === 0 ? this.#plan.suspect : undefined) ?? this.#nextEndpoint([]);
-    if (endpoint === undefined) {
+    // A long job makes one request at a time, and must outlast an overload.
+    const isLongJob = this.#firstPending.limit.overloadTimeoutMs !== undefined;
+    const isPaidRetry = this.#rotations.isNextSendExtra && !isLongJob;
+    const { limit } = calls[0] as C;
+    const isTooLate =
+      isPaidRetry && limit.remainingMs < this.#context.nodes.latency.neededMs(limit);
+    const endpoint = isTooLate ? undefined : this.#nextEndpoint([]);
+    if (endpoint === undefined || (isPaidRetry && !this.#context.budget.tryPay("retry"))) {
       this.#backOff();
     } else {
-      void this.#send(endpoint, calls);
+      void this.#send(endpoint, calls, isPaidRetry);
     }
   }
 
@@ -179,20 +189,17 @@ export class Delivery<C extends Call> implements Carrier {
     ]);
   }
 
-  async #send(endpoint: Endpoint, calls: readonly C[]): Promise<void> {
+  async #send(endpoint: Endpoint, calls: readonly C[], isPaidRetry = false): Promise<void> {
     const delayMs = this.#context.delay.ms;
     const attempt = this.#beginAttempt(calls);
-    const send = openSend({ endpoint, calls, attempt }, () => this.#moveAway(send));
-    if (!this.#isStandIn) {
-      this.#context.delay.recordCalls(calls.length, { isHedge: this.#open.length > 0 });
-    }
-    // A stand-in counts as a second send. If it loses, all the calls of its node are repeated.
-    this.#hedgeAfter(delayMs * 2 ** (this.#open.length + (this.#isStandIn ? 1 : 0)));
+    const given = { endpoint, calls, attempt, delayMs, isPaidRetry };
+    const send = openSend(given, () => this.#moveAway(send));
+    this.#hedgeAfter(delayMs * 2 ** this.#open.length);
     this.#open.push(send);
 
     const answers = await transmitSend(send, this.#plan.transmit);
     if (this.#state !== "ended") {
-      this.#receive(send, answers, delayMs);
+      this.#receive(send, answers);
       this.#advance();
     }
   }
@@ -218,7 +225,7 @@ export class Delivery<C extends Call> implements Carrier {
   }
 
   /** Passes each answer to its call, and acts on what they show about the node. */
-  #receive(send: Send<C>, answers: readonly Answer[], delayMs: number): void {
+  #receive(send: Send<C>, answers: readonly Answer[]): void {
     const earlier = this.#open.slice(0, this.#open.indexOf(send));
     const wasLatestHedge = earlier.length > 0 && this.#open.at(-1) === send;
     this.#open = this.#open.filter((each) => each !== send);
@@ -227,21 +234,31 @@ export class Delivery<C extends Call> implements Carrier {
       this.#nodeIds.add(send.nodeId);
     }
 
+    const refusals = answers.filter(({ error }) => error?.status === 429);
+    if (refusals.length > 0) {
+      // The calls that wait for a retry are limited by the budget, and must not keep others back.
+      const retryAfterMs = refusals[0]?.error?.retryAfterMs;
+      this.#plan.slot?.release({ share: refusals.length / answers.length, retryAfterMs });
+    }
+
     const verdict = passAnswers(send, answers, {
       mayBeResend: this.#context.mayResend,
       mayFindMajority: (call) => this.#mayFindMajority(call),
     });
     if (verdict.hasSettledForLess) {
       // A write that cannot be repeated will not show whether another node does better.
-      this.#sendStandIns([send]);
+      this.#probe([send]);
     }
     this.#plan.calls.forEach((call) => call.failIfPointless());
 
-    if (send.hasResponse && !send.isSilent && !this.#isStandIn) {
+    if (send.hasResponse && !send.isSilent && refusals.length < answers.length) {
       // Count the wait for an earlier node too, or the delay would never learn of slow responses,
       // and the client would flap. Behind a balancer, leaving one connection after another is fine.
       const { sentAt } = earlier.find(({ endpoint }) => endpoint.url !== send.endpoint.url) ?? send;
-      this.#context.delay.addSample(performance.now() - sentAt, delayMs);
+      this.#context.delay.addSample(performance.now() - sentAt, send.delayMs);
+      if (this.#plan.isCheap) {
+        this.#context.nodes.latency.record(performance.now() - send.sentAt);
+      }
     }
     const { hasWon, seeksMajority } = verdict;
     const failure = seeksMajority ? DEGRADED : verdict.failure;
@@ -253,11 +270,14 @@ export class Delivery<C extends Call> implements Carrier {
 
     if (hasWon) {
       const isRouted = this.#plan.routing !== undefined;
-      const race = { winner: send, earlier, failures, isStandIn: this.#isStandIn, isRouted };
-      this.#sendStandIns(leaveLosers(race, this.#context));
+      const race = { winner: send, earlier, failures, isRouted };
+      this.#context.budget.recordSuccess(answers.length - refusals.length, {
+        isPaidRetry: send.isPaidRetry && !failure,
+      });
+      this.#probe(leaveLosers(race, this.#context));
     } else if (wasLatestHedge && failure === undefined) {
       // The hedge was answered, but has decided no call, and so cannot show who is silent.
-      this.#sendStandIns(earlier);
+      this.#probe(earlier);
     } else if (wasLatestHedge && failure?.status !== 429) {
       // A hedge that has failed is replaced at once, unless that would add to an overload.
       this.#repeatAt(this.#nextEndpoint(this.#open));
@@ -288,24 +308,30 @@ export class Delivery<C extends Call> implements Carrier {
       return this.#repeatAt(this.#nextEndpoint([], []));
     }
 
-    const { isCheap, group, sendStandIn } = this.#plan;
-    const { delay } = this.#context;
+    const { isCheap, group, probe } = this.#plan;
+    const { delay, budget, nodes } = this.#context;
     const callCount = selectCalls(this.#plan.calls, mayHedge).length;
-    const isCostly = overdue.isTransferring || !delay.canAfford(callCount);
-    // Without a stand-in, only a repeat can show that the node is silent.
-    const mayRepeat = isCheap && callCount > 0 && (!isCostly || sendStandIn === undefined);
-    const endpoint = this.#nextEndpoint(this.#open);
-    if (!mayRepeat || endpoint === undefined) {
-      this.#sendStandIns(this.#open);
-      return this.#hedgeAfter(STAND_IN_INTERVAL_MS);
+    const isCostly = overdue.isTransferring || callCount > MAX_HEDGED_CALLS;
+    // Without a probe, only a repeat can show that the node is silent.
+    const mayRepeat = isCheap && callCount > 0 && (!isCostly || probe === undefined);
+    const endpoint = mayRepeat ? this.#nextEndpoint(this.#open) : undefined;
+    const waitMs = endpoint === undefined ? 0 : overdue.takeTurn(group, delay.ms);
+    if (waitMs > 0) {
+      return this.#hedgeAfter(waitMs);
+    }
+    if (endpoint !== undefined && budget.tryPay("hedge")) {
+      return this.#repeatAt(endpoint);
     }
 
-    const waitMs = this.#isStandIn ? 0 : overdue.takeTurn(group, delay.ms);
-    if (waitMs > 0) {
-      this.#hedgeAfter(waitMs);
-    } else {
-      this.#repeatAt(endpoint);
+    // While all nodes seem to be slow, a probe needs a better reason.
+    const overdueMs = performance.now() - (this.#open[0] as Send).sentAt;
+    if (
+      !budget.isLow ||
+      overdueMs > Math.min(nodes.checks.timeoutMs, this.#firstPending.limit.timeoutMs / 4)
+    ) {
+      this.#probe(this.#open);
     }
+    this.#hedgeAfter(PROBE_INTERVAL_MS);
   }
 
   #repeatAt(endpoint: Endpoint | undefined): void {
@@ -315,11 +341,15 @@ export class Delivery<C extends Call> implements Carrier {
     }
   }
 
-  #sendStandIns(sends: readonly Send[]): void {
-    const { sendStandIn } = this.#plan;
-    for (const { endpoint } of sends.filter(({ isSilent }) => !isSilent)) {
-      if (sendStandIn !== undefined && endpoint.takeTurn("stand-in", STAND_IN_INTERVAL_MS) === 0) {
-        sendStandIn(endpoint);
+  #probe(sends: readonly Send[]): void {
+    const { probe, isCheap } = this.#plan;
+    // If a node has found no quorum, none would have one. Look for the silent ones then.
+    const lacksQuorum = this.#plan.calls.some(({ error }) => error?.code === "quorum-unavailable");
+    for (const { endpoint, isSilent, delayMs } of sends) {
+      if (probe !== undefined && !isSilent) {
+        // The delay of long work says nothing about the time that a health check needs.
+        const patienceMs = isCheap ? 2 * delayMs : PROBE_INTERVAL_MS;
+        this.#context.probes.suspect(endpoint, lacksQuorum ? "alive" : probe, patienceMs);
       }
     }
   }
@@ -349,7 +379,11 @@ export class Delivery<C extends Call> implements Carrier {
   }
 
   #backOff(): void {
-    const delayMs = this.#rotations.end(this.#plan.calls, this.#firstPending.limit);
+    const delayMs = this.#rotations.end(
+      this.#plan.calls,
+      this.#firstPending.limit,
+      this.#context.nodes.latency,
+    );
     if (!this.#endIfSettled()) {
       this.#state = "paused";
       this.#backoffTimer = setTimeout(() => this.#resume(), delayMs);

@@ -10,6 +10,7 @@ import { Transport } from "../transport.ts";
 import {
   connectTo,
   crash,
+  cutOff,
   delay,
   EPOCH_MS,
   FakeCluster,
@@ -132,7 +133,7 @@ describe("Delivery", () => {
 
       const times = cluster.calls.slice(20).map(({ sentAt }) => sentAt);
       const gaps = times.slice(1).map((sentAt, position) => sentAt - (times[position] as number));
-      expect(gaps).to.have.length.above(5);
+      expect(gaps).to.have.length.above(0);
       expect(Math.min(...gaps)).to.be.at.least(MIN_DELAY_MS);
     });
 
@@ -165,51 +166,40 @@ describe("Delivery", () => {
       expect(await hostsOf(client.put("k", 1))).to.equal("a");
     });
 
-    for (const [options, standIn] of [
-      [{ w: "one" }, "GET /health"],
-      [{}, "HEAD /kv/k"],
-      [QUORUM, "HEAD /kv/k"],
+    for (const [options, path] of [
+      [{ w: "one" }, "/health"],
+      [{}, "/health/ready"],
+      [QUORUM, "/health/ready"],
     ] as const) {
-      it(`hedges ${standIn} in place of a large write, and then moves the write`, async () => {
+      it(`probes ${path} instead of hedging a large write, and then moves the write`, async () => {
         cluster.faults = { a: hang };
 
         await run(client.put("k", "x".repeat(100_000), options));
 
-        const requests = cluster.requests.map(
-          ({ host, method, path }) => `${host} ${method} ${path}`,
-        );
+        const requests = cluster.requests.map(({ host, path }) => `${host} ${path}`);
         expect(requests).to.deep.equal([
-          "a PUT /kv/k",
-          `a ${standIn}`,
-          `b ${standIn}`,
-          "b PUT /kv/k",
+          "a /kv/k",
+          `a ${path}`,
+          `b ${path}`,
+          `c ${path}`,
+          "b /kv/k",
         ]);
       });
     }
 
-    it("stays on a slow node if the others answer its stand-in with 429", async () => {
-      // The response to HEAD has no body.
-      const overloaded: Fault = (serve) => ({
-        ...serve(),
-        status: 429,
-        arrayBuffer: () => Promise.resolve(new ArrayBuffer(0)),
-      });
-      cluster.faults = { a: delay(1_500), b: overloaded, c: overloaded };
+    it("moves a large write away from a node whose probe shows that it is cut off", async () => {
+      cluster.faults["a"] = (serve, request) =>
+        (request.ops.length > 0 ? hang : cutOff)(serve, request);
 
-      expect(await hostsOf(client.put("k", "x".repeat(100_000), QUORUM))).to.equal("a");
-      expect(cluster.requests.map(({ host, method }) => `${host} ${method}`)).to.include("b HEAD");
-      cluster.faults = {};
-      expect(await hostsOf(client.get("k"))).to.equal("a");
+      expect(await hostsOf(client.put("k", "x".repeat(100_000), QUORUM))).to.equal("a b");
     });
 
-    it("does not take a node for silent that answers its stand-in with 429", async () => {
-      const arrayBuffer = () => Promise.resolve(new ArrayBuffer(0));
-      cluster.faults["a"] = (serve, request) =>
-        request.method === "HEAD"
-          ? { ...serve(), status: 429, arrayBuffer }
-          : delay(1_500)(serve, request);
+    it("stays on a node that fails its probe, if the others do no better", async () => {
+      cluster.faults = everywhere(delay(1_200));
 
       expect(await hostsOf(client.put("k", "x".repeat(100_000), QUORUM))).to.equal("a");
+      cluster.faults = {};
+      expect(await hostsOf(client.get("k"))).to.equal("a");
     });
 
     it("repeats no large batch of a slow node, and still leaves a silent one", async () => {

@@ -13,19 +13,11 @@ const INITIAL_DELAY_MS = 200;
 const DECAY_MS = 5_000;
 const MAX_DECAY_PER_SAMPLE = 0.25;
 
-/** Hedges may repeat this share of the calls, and a burst of this many (as in gRPC). */
-const CREDIT_PER_CALL = 0.01;
-const MAX_CREDIT = 32;
-
-/**
- * How long requests of one kind wait before they are hedged, which follows their recent latency,
- * and how many of their calls may be.
- */
+/** How long requests of one kind wait before they are hedged. It follows their recent latency. */
 export class HedgeDelay {
   readonly #minMs: number;
   #delayMs = INITIAL_DELAY_MS;
   #sampledAt = performance.now();
-  #credit = MAX_CREDIT;
 
   constructor(minMs: number = MIN_DELAY_MS) {
     this.#minMs = minMs;
@@ -33,16 +25,6 @@ export class HedgeDelay {
 
   get ms(): number {
     return Math.max(this.#delayMs, this.#minMs);
-  }
-
-  canAfford(callCount: number): boolean {
-    return callCount <= this.#credit;
-  }
-
-  /** Records calls that are sent, either beside an open send or not. */
-  recordCalls(count: number, { isHedge }: { isHedge: boolean }): void {
-    const change = isHedge ? -count : count * CREDIT_PER_CALL;
-    this.#credit = Math.max(0, Math.min(this.#credit + change, MAX_CREDIT));
   }
 
   /** @param previousMs the delay when the request was sent */

@@ -7,7 +7,7 @@ import type { DeliveryContext } from "./plan.ts";
 import type { Send } from "./send.ts";
 
 /** A node is silent once it has had this many times as long as another needed for an answer. */
-const SILENCE_RATIO = 3;
+export const SILENCE_RATIO = 3;
 
 /** The sends of one delivery, at the moment that one of them has won. */
 export interface Race {
@@ -15,37 +15,34 @@ export interface Race {
   /** The unanswered sends from before the winner. */
   earlier: readonly Send[];
   failures: readonly Failure[];
-  isStandIn: boolean;
   /** Whether the request goes to the replicas of a key. */
   isRouted: boolean;
 }
 
 /** Tells the node selector of a win. Returns the overtaken sends whose nodes are still busy. */
 export function leaveLosers(
-  { winner, earlier, failures, isStandIn, isRouted }: Race,
-  { nodes, delay }: DeliveryContext,
+  { winner, earlier, failures, isRouted }: Race,
+  { nodes, budget }: DeliveryContext,
 ): Send[] {
   const now = performance.now();
   const latencyMs = now - winner.sentAt;
 
   // After a narrow or a slow win, the earlier node may only be overloaded, and repeats of all its
   // calls would add to that. The client still moves, to stay with its latest write.
-  const isConclusive = isStandIn || latencyMs < MIN_DELAY_MS;
+  const isConclusive = latencyMs < MIN_DELAY_MS;
   const isSilent = ({ sentAt }: Send) => isConclusive && now - sentAt > SILENCE_RATIO * latencyMs;
-  const overtaken = earlier.filter((send) => isSilent(send) || !isStandIn);
-  if (overtaken.length < earlier.length) {
-    // The stand-in was inconclusive. The next waits longer, or a distant node could never win.
-    delay.addSample(latencyMs, delay.ms);
-  }
 
   // If several replicas refuse calls, routing around them would add to their load, and could
   // sustain an overload after its cause has gone.
   const isOneOfSeveral = isRouted && (failures.length > 1 || nodes.ejections.size > 0);
-  const failed = failures.filter(({ error }) => !isOneOfSeveral || error.status === 0);
+  // A low budget shows the same of refusals, which then reach all nodes in turn.
+  const isShared = ({ error }: Failure) =>
+    (isOneOfSeveral && error.status !== 0) || (isRouted && error.status === 429 && budget.isLow);
+  const failed = failures.filter((failure) => !isShared(failure));
 
   nodes.recordWin(winner.endpoint, [
-    ...overtaken.map((send) => ({ endpoint: send.endpoint, isSilent: isSilent(send) })),
+    ...earlier.map((send) => ({ endpoint: send.endpoint, isSilent: isSilent(send) })),
     ...failed.map(({ endpoint }) => ({ endpoint, isSilent: false })),
   ]);
-  return overtaken.filter(({ endpoint }) => endpoint.transfers.size > 1);
+  return earlier.filter(({ endpoint }) => endpoint.transfers.size > 1);
 }

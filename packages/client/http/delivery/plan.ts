@@ -2,10 +2,22 @@
 import type { ClusterClock } from "../cluster_clock.ts";
 import type { Call } from "../failover/call.ts";
 import type { Answer } from "../failover/decide.ts";
-import type { Endpoint } from "../failover/endpoint.ts";
+import type { Question } from "../failover/health_checks.ts";
 import type { HedgeDelay } from "./hedge_delay.ts";
 import type { NodeSelector, Routing } from "../failover/node_selector.ts";
+import type { Probes } from "./probes.ts";
+import type { RetryBudget } from "./retry_budget.ts";
 import type { Send } from "./send.ts";
+
+/** The place of a request in a window (batching/send_window.ts). */
+export interface Slot {
+  /**
+   * Frees the place. Later calls do nothing.
+   *
+   * @param refusal which share of the calls an overloaded node has refused, if any
+   */
+  release(refusal?: { share: number; retryAfterMs: number | undefined }): void;
+}
 
 export interface DeliveryPlan<C extends Call> {
   calls: readonly C[];
@@ -15,18 +27,19 @@ export interface DeliveryPlan<C extends Call> {
   group: string;
   /** Whether a send costs a node little. */
   isCheap: boolean;
-  /** Hedges a small read that starts at an endpoint, to find out whether that is silent. */
-  sendStandIn?: ((endpoint: Endpoint) => void) | undefined;
+  /** What a probe asks a node at which the request is overdue. Default: it is not probed. */
+  probe?: Question | undefined;
+  slot?: Slot | undefined;
   /** Default: the request goes to the current node. */
   routing?: Routing | undefined;
-  /** Set for a stand-in: the endpoint that it tests. */
-  suspect?: Endpoint | undefined;
 }
 
 export interface DeliveryContext {
   nodes: NodeSelector;
   clock: ClusterClock;
   delay: HedgeDelay;
+  budget: RetryBudget;
+  probes: Probes;
   /** Whether the runtime may make a send twice. */
   mayResend: boolean;
   /** Resolves when the clock has a new sample, or the time is up. */

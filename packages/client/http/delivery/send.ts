@@ -13,6 +13,10 @@ export interface Send<C extends Call = Call> extends Transfer {
   /** The parameter `attempt`, if the nodes need it. */
   readonly attempt: number | undefined;
   readonly sentAt: number;
+  /** The hedge delay at that time. */
+  readonly delayMs: number;
+  /** Whether the budget has paid for it as a retry. */
+  readonly isPaidRetry: boolean;
   /** Aborts the request. */
   readonly deadline: Deadline;
   isSilent: boolean;
@@ -62,14 +66,17 @@ export function selectCalls<C extends Call>(
 
 /** Creates a send, and counts it as open in its calls and its endpoint. */
 export function openSend<C extends Call>(
-  { endpoint, calls, attempt }: Pick<Send<C>, "endpoint" | "calls" | "attempt">,
+  given: Pick<Send<C>, "endpoint" | "calls" | "attempt" | "delayMs" | "isPaidRetry">,
   onSilence: () => void,
 ): Send<C> {
+  const { endpoint, calls, attempt, delayMs, isPaidRetry } = given;
   const send: Send<C> = {
     endpoint,
     calls,
     attempt,
     sentAt: performance.now(),
+    delayMs,
+    isPaidRetry,
     deadline: new Deadline({}),
     uploadBytes: 0,
     hasResponse: false,

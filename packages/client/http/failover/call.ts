@@ -22,6 +22,12 @@ import {
 /** With less than this share of its timeout, a write makes no further attempt to connect. */
 const MIN_CONNECT_SHARE = 0.2;
 
+const UNSENT = new DndError(
+  "timeout",
+  "it timed out before it was sent, behind earlier calls. Make fewer calls at once",
+  { status: 0 },
+);
+
 export interface CallDescription {
   /** Completes the phrase "Cannot ..." in error messages, for example `put "user/1"`. */
   action: string;
@@ -222,6 +228,11 @@ export class Call<Description extends CallDescription = CallDescription> {
     );
   }
 
+  /** Ends a call that has waited in the client for too long. */
+  failUnsent(): void {
+    this.fail(UNSENT);
+  }
+
   /** Fails a call without an open send if another send would do harm. */
   failIfPointless(): void {
     const { previous, error, limit } = this;
@@ -254,10 +265,9 @@ export class Call<Description extends CallDescription = CallDescription> {
     if (signal?.aborted === true) {
       this.#settle(this.#result.reject, signal.reason);
     } else if (deadline.hasExpired) {
-      const reason =
-        this.carrier?.describeWait(timeoutMs) ??
-        "it timed out before it was sent, behind earlier calls. Make fewer calls at once";
-      const timeout = new DndError("timeout", reason, { status: 0 });
+      const reason = this.carrier?.describeWait(timeoutMs);
+      const timeout =
+        reason === undefined ? UNSENT : new DndError("timeout", reason, { status: 0 });
       const isWaiting = this.openCount > 0;
       this.fail(isWaiting ? moreInformative(this.error, timeout) : (this.error ?? timeout));
     } else {

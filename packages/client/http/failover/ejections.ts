@@ -1,10 +1,7 @@
 // A node that has failed is *ejected*, as in the outlier detection of a load balancer: calls avoid
 // it, and checks in the background decide when they may return.
-import { performance, setTimeout, withTimeout } from "@dnd/async";
-import { type Get, isFromNode } from "../runtime/http_client.ts";
-import type { Endpoint } from "./endpoint.ts";
-
-const READINESS_PATH = "/health/ready";
+import { performance, setTimeout } from "@dnd/async";
+import type { HealthChecks } from "./health_checks.ts";
 
 /** How many checks in a row a node must pass. It doubles with a failure soon after a return. */
 const MIN_PASSED_CHECKS = 2;
@@ -12,12 +9,9 @@ const MAX_PASSED_CHECKS = 64;
 const RELAPSE_MS = 60_000;
 
 const CHECK_INTERVAL_MS = 2_000;
-const CHECK_TIMEOUT_MS = 1_500;
 
 /** Failing checks stop this long after the last call, so that an unused client can be collected. */
 export const IDLE_MS = 60_000;
-
-type Health = "ready" | "unready" | "silent";
 
 interface Ejection {
   readonly requiredChecks: number;
@@ -28,19 +22,18 @@ interface Ejection {
 
 /** The nodes that a client avoids. */
 export class Ejections {
-  readonly #get: Get;
+  readonly #checks: HealthChecks;
   readonly #closing: AbortSignal;
   readonly #onReturn: () => void;
   readonly #ejections = new Map<string, Ejection>();
   /** When each node has last returned, and after how many checks. */
   readonly #returns = new Map<string, { at: number; requiredChecks: number }>();
-  readonly #checksInFlight = new Map<string, Promise<Health>>();
   /** When the latest call ended, by the monotonic clock. */
   #usedAt = 0;
 
   /** @param onReturn called when a node has passed its checks */
-  constructor(get: Get, closing: AbortSignal, onReturn: () => void) {
-    this.#get = get;
+  constructor(checks: HealthChecks, closing: AbortSignal, onReturn: () => void) {
+    this.#checks = checks;
     this.#closing = closing;
     this.#onReturn = onReturn;
   }
@@ -98,10 +91,9 @@ export class Ejections {
         ejection.isChecking = false;
         return;
       }
-      // Without `quorum`, a node that is cut off from its peers would count as ready.
-      const health = await this.#check(`${url}${READINESS_PATH}?quorum=true`);
+      const health = await this.#checks.ask(url, "has-majority");
       ejection.isSilent = health === "silent";
-      passedCount = health === "ready" ? passedCount + 1 : 0;
+      passedCount = health === "passed" ? passedCount + 1 : 0;
     }
 
     if (isCurrent()) {
@@ -109,33 +101,6 @@ export class Ejections {
       this.#returns.set(url, { at: performance.now(), requiredChecks });
       this.#onReturn();
     }
-  }
-
-  /** Whether a node is ready, with or without a majority. */
-  async isServing(endpoint: Endpoint): Promise<boolean> {
-    return (await this.#check(endpoint.url + READINESS_PATH, endpoint)) === "ready";
-  }
-
-  /** Sends a health check. Concurrent callers share one request. */
-  #check(url: string, via?: Endpoint): Promise<Health> {
-    const name = `${url} ${via?.channel}`;
-    const ask = async (signal: AbortSignal): Promise<Health> => {
-      const response = await this.#get(url, signal, via);
-      await response.bytes();
-      if (!isFromNode(response)) {
-        return "silent";
-      }
-      return response.status === 200 ? "ready" : "unready";
-    };
-    // The reason does not matter here. Calls to the node report it, if no other node serves them.
-    const limits = { timeoutMs: CHECK_TIMEOUT_MS, signal: this.#closing };
-    const check =
-      this.#checksInFlight.get(name) ??
-      withTimeout(ask, limits)
-        .catch((): Health => "silent")
-        .finally(() => this.#checksInFlight.delete(name));
-    this.#checksInFlight.set(name, check);
-    return check;
   }
 }
 

@@ -57,9 +57,8 @@ export class MajoritySearch {
       return this.#checkChannels(options, Math.min(PATIENCE_MS, remainingMs / 2), narrow);
     }
 
-    const { ejections } = this.#nodes;
     for (const endpoint of this.#nodes.othersThan(this.origin)) {
-      void ejections.isServing(endpoint).then((is) => is && this.#servingUrls.add(endpoint.url));
+      void this.#isServing(endpoint).then((is) => is && this.#servingUrls.add(endpoint.url));
     }
     const patienceMs = Math.max(sentAt + PATIENCE_MS - performance.now(), MIN_CHECK_MS);
     this.#after(Math.min(patienceMs, remainingMs / 2), narrow);
@@ -76,12 +75,17 @@ export class MajoritySearch {
     this.#after(waitMs / 2, () => {
       let hasPassed = false;
       for (const endpoint of options.pending()) {
-        void this.#nodes.ejections.isServing(endpoint).then((is) => (hasPassed ||= is));
+        void this.#isServing(endpoint).then((is) => (hasPassed ||= is));
       }
       this.#after(waitMs / 2, () =>
         hasPassed ? this.#checkChannels(options, PATIENCE_MS, onSilence) : onSilence(),
       );
     });
+  }
+
+  /** Whether a node is ready, with or without a majority. */
+  async #isServing(endpoint: Endpoint): Promise<boolean> {
+    return (await this.#nodes.checks.ask(endpoint, "ready")) === "passed";
   }
 
   #after(delayMs: number, action: () => void): void {

@@ -21,8 +21,10 @@ import { performance } from "@dnd/async";
 import type { Get } from "../runtime/http_client.ts";
 import { Ejections, IDLE_MS } from "./ejections.ts";
 import { Endpoint } from "./endpoint.ts";
+import { HealthChecks } from "./health_checks.ts";
 import { Outages, partitionOf } from "./outages.ts";
 import { PartitionMap } from "./partition_map.ts";
+import { RecentLatency } from "./recent_latency.ts";
 
 /** How many failures end a rotation through a single URL. */
 const MAX_FAILED_CHANNELS = 3;
@@ -96,6 +98,8 @@ interface Choice {
 /** Fails over from a client's nodes, and returns to them once they have recovered. */
 export class NodeSelector {
   readonly outages: Outages = new Outages();
+  readonly latency: RecentLatency = new RecentLatency();
+  readonly checks: HealthChecks;
   readonly ejections: Ejections;
   /** The home, followed by the other nodes in the order of failover. */
   readonly #endpoints: Endpoint[];
@@ -109,7 +113,8 @@ export class NodeSelector {
   constructor(urls: readonly string[], { get, closing }: { get: Get; closing: AbortSignal }) {
     this.#endpoints = [...new Set(urls)].map((url) => new Endpoint(url));
     this.#partitions = urls.length > 1 ? new PartitionMap(urls, get, closing) : undefined;
-    this.ejections = new Ejections(get, closing, () => this.#notify());
+    this.checks = new HealthChecks(get, closing, this.latency);
+    this.ejections = new Ejections(this.checks, closing, () => this.#notify());
   }
 
   get hasOneUrl(): boolean {

@@ -111,9 +111,9 @@ describe("The node after ready()", () => {
   it("is found by concurrent calls without waiting for a silent node", async () => {
     setFaults({ a: unready, c: hang });
 
-    await run(Promise.all([client.ready(), client.ready()]));
+    const readyAt = Promise.all([client.ready(), client.ready()]).then(() => performance.now());
 
-    expect(performance.now()).to.be.below(100);
+    expect(await run(readyAt)).to.be.below(100);
   });
 });
 

@@ -140,7 +140,7 @@ describe("The HTTP client on Node.js", () => {
         fixture.node.respond(() => controller.abort(new DOMException("Aborted", name)));
         await Promise.allSettled(keys.map((key) => fixture.client.get(key, { r: "one", signal })));
 
-        // The abort causes a stand-in read, which occupies a connection for a moment.
+        // The abort causes a probe, which occupies a connection for a moment.
         await sleep(300);
         const later = recordSockets();
         await fixture.client.put("k", 1);

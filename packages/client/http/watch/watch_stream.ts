@@ -1,12 +1,13 @@
-// One connection of a watch. It fails over like a call: when the node's pulses stop, a small read
-// is hedged as the stream's stand-in, and the stream ends as soon as the client leaves that node.
+// One connection of a watch. It fails over like a call: when the node's pulses stop, the node is
+// probed, and the stream ends as soon as the client leaves that node.
 import { DndError, splitLines, WATCH_HEARTBEAT_INTERVAL_MS } from "@dnd/api";
 import { clearTimeout, setImmediate, setTimeout } from "@dnd/async";
 import type { Endpoint, Transfer } from "../failover/endpoint.ts";
-import type { ApiRequest, RequestMessage } from "../request.ts";
+import type { Question } from "../failover/health_checks.ts";
+import type { ApiRequest } from "../request.ts";
 import { parseEventStream, type ServerSentEvent } from "./sse.ts";
 import { type OpenStream, openStream, readStream, toText } from "../stream.ts";
-import { LIVENESS, type Transport } from "../transport.ts";
+import type { Transport } from "../transport.ts";
 
 /** Without pulses, a connection is presumed dead once it has missed two heartbeats. */
 export const IDLE_TIMEOUT_MS: number = 2 * WATCH_HEARTBEAT_INTERVAL_MS + 5_000;
@@ -18,7 +19,8 @@ const DEAD_AFTER_PULSES = 5;
 /** How often a client asks about a suspect node, for all of its watches together. */
 const CHECK_INTERVAL_MS = 2_000;
 
-const HAS_MAJORITY: RequestMessage = { method: "GET", path: "/health/ready?quorum=true" };
+/** How long the node has to answer, before the others are asked. */
+const CHECK_PATIENCE_MS = 300;
 
 /** Yields the events of one connection. Throws once the watch should connect again. */
 export class WatchStream {
@@ -79,7 +81,7 @@ export class WatchStream {
   }
 
   #suspectAfter(delayMs: number, endpoint: Endpoint): void {
-    const suspect = () => this.#suspectTimer === timer && this.#check(endpoint, LIVENESS);
+    const suspect = () => this.#suspectTimer === timer && this.#check(endpoint, "alive");
     // Wait for one more poll of the sockets. If this process was blocked, the pulse is there.
     const timer = setTimeout(() => setImmediate(suspect), delayMs);
     this.#suspectTimer = timer;
@@ -102,16 +104,16 @@ export class WatchStream {
     // Behind a single URL, it tries other channels, which a proxy may send to other nodes.
     if (isCutOff === true) {
       if (this.#transport.nodes.next({}) === stream.endpoint) {
-        this.#check(stream.endpoint, HAS_MAJORITY);
+        this.#check(stream.endpoint, "has-majority");
       } else {
         this.#abandon(stream);
       }
     }
   }
 
-  #check(suspect: Endpoint, message: RequestMessage): void {
-    if (suspect.takeTurn(`watch ${message.path}`, CHECK_INTERVAL_MS) === 0) {
-      this.#transport.sendStandIn({ suspect, group: "stand-in" }, message);
+  #check(suspect: Endpoint, question: Question): void {
+    if (suspect.takeTurn(`watch ${question}`, CHECK_INTERVAL_MS) === 0) {
+      this.#transport.probes.suspect(suspect, question, CHECK_PATIENCE_MS);
     }
   }
 
