@@ -88,6 +88,10 @@ export interface Database {
    * false, the next `recoverIfNeeded()` stores the affected writes again. Never rejects.
    */
   areRecentWritesIntact(): Promise<boolean>;
+  /** When a compaction was last seen to advance while a write waited, by `performance.now()`. */
+  readonly compactedAt: number;
+  /** Updates {@linkcode compactedAt}. Call it every second. Never rejects. */
+  watchCompaction(): Promise<void>;
   /**
    * Reopens, repairs or resets the database if that is pending, and saves the engine's own
    * counters. No write may be in flight.

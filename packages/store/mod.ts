@@ -35,7 +35,7 @@ export type { LiveEntry } from "./model/entry.ts";
 export type { DataLoss, WitnessStorage } from "./model/position.ts";
 export type { PreloadOptions } from "./storage/cache/cache_loader.ts";
 export { checkCacheBytes, DEFAULT_CACHE_BYTES } from "./storage/cache/cache_size.ts";
-export { processMemoryBytes } from "./storage/cache/process_memory.ts";
+export { processMemoryBytes } from "./directory/process_memory.ts";
 export type { CacheStats } from "./storage/cache/record_cache.ts";
 export type { BackgroundTask, CommitEvent, MapEvents } from "./storage/map_events.ts";
 export type { SnapshotStream, SnapshotStreamOptions } from "./storage/snapshots.ts";

@@ -191,6 +191,11 @@ export class NodeProcess {
     }
   }
 
+  /** The signal that has ended the process, if any. */
+  get exitSignal(): NodeJS.Signals | undefined {
+    return this.#child?.signalCode ?? undefined;
+  }
+
   /** @throws {Error} if the process has exited, which a fault must not hide by restarting it */
   assertRunning(): void {
     if (!this.isRunning) {

@@ -305,9 +305,9 @@ describe("The level prefer-quorum on running nodes", () => {
     await using cluster = new LiveCluster();
     const [node, hung, dead] = (await cluster.addBalanced(3)) as [LiveNode, LiveNode, LiveNode];
     await cluster.stop(dead);
-    Object.defineProperty(hung.map.writer, "isStalled", { value: true, configurable: true });
+    Object.defineProperty(hung.map.writer, "isHung", { value: true, configurable: true });
     cluster.network.intercept = async ({ name, onProgress }) => {
-      while (name === "Replicate" && hung.map.writer.isStalled) {
+      while (name === "Replicate" && hung.map.writer.isHung) {
         await sleep(150);
         onProgress?.();
       }
@@ -317,7 +317,7 @@ describe("The level prefer-quorum on running nodes", () => {
     expect(await answerOf(coordinator, putOf("1"))).to.include({ isDegraded: true });
     expect((await answerOf(coordinator, putOf("2"))).durationMs).to.be.below(50);
 
-    Object.defineProperty(hung.map.writer, "isStalled", { value: false });
+    Object.defineProperty(hung.map.writer, "isHung", { value: false });
     await until("the peer has the write", () => hung.map.get(KEY) === "2");
   });
 });

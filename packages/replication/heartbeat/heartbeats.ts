@@ -227,7 +227,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
     const { map, placement, reports } = this.#context;
     reports.setOwn({
       inSyncPartitions: placement.states.inSync.toBytes(),
-      isWritable: !this.#isDiskFull && !map.writer.isStalled,
+      isWritable: !this.#isDiskFull && !map.writer.isHung,
       isDiskSlow: map.writer.isSlow,
       unreachableIds: placement.peers
         .filter((peer) => this.#isUnreachable(peer) || this.links.failureOf(peer) !== undefined)

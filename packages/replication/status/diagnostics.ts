@@ -89,7 +89,7 @@ export async function localIssues({ map, placement, rpc }: NodeContext): Promise
     issues.push({ code: "slow-disk", message });
   }
 
-  if (map.writer.isStalled) {
+  if (map.writer.isHung) {
     issues.push({ code: "disk-stalled", message: "The disk is not responding" });
   } else if (await map.disk.isFull()) {
     issues.push({ code: "disk-full", message: "The disk is full" });

@@ -61,7 +61,8 @@ export function readIfExists(file: string, ring?: BufferRing): Promise<Buffer | 
       return undefined;
     }
     const remedy = ". Try again. If it has a bad sector, delete it to salvage the other files";
-    throw new Error(`${file} is unreadable (${message})${code === "EIO" ? remedy : ""}`);
+    const problem = `${file} is unreadable (${message})${code === "EIO" ? remedy : ""}`;
+    throw Object.assign(new Error(problem), { code });
   });
 }
 

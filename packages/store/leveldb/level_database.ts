@@ -1,5 +1,6 @@
 // Row-level access to LevelDB. A failed read or write passes through `#fail`, which records
 // corruption for `recovery/database_recovery.ts` and converts the error into a DndError.
+import { join } from "node:path";
 import { DndError } from "@dnd/api";
 import { performance, type TaskList, type WorkContext } from "@dnd/async";
 import { ClassicLevel } from "classic-level";
@@ -17,15 +18,17 @@ import type {
 } from "../database.ts";
 import { consumeDigestCache, saveDigestCache } from "../directory/digest_cache.ts";
 import { directorySize } from "../directory/directory_size.ts";
-import type { StoreDirectory } from "../directory/store_directory.ts";
+import { SNAPSHOTS_DIRECTORY, type StoreDirectory } from "../directory/store_directory.ts";
 import type { TemporaryDirectory } from "../directory/temporary_directory.ts";
 import { hasSoundFiles, needsRecovery } from "../model/health.ts";
 import { assertInvariant } from "../model/invariant.ts";
 import type { StorePosition, WitnessStorage } from "../model/position.ts";
 import { closedError } from "../store_error.ts";
+import { CompactionWatch } from "./compaction_watch.ts";
 import { CompactionScheduler } from "./space/compaction_scheduler.ts";
 import { assertWritable, compact, flushWriteBuffer, pauseAfterChunk } from "./space/compactor.ts";
 import { DiskSpace } from "./space/disk_space.ts";
+import { linkTables, LONG_SCAN_MS } from "./space/table_links.ts";
 import {
   AFTER_ALL_ROWS,
   BEFORE_ALL_ROWS,
@@ -45,6 +48,7 @@ import { Witness } from "./recovery/witness.ts";
 import { scanPages, scanSnapshot } from "./scan.ts";
 import type { Sizes } from "./sizes.ts";
 import { completeSwap } from "./snapshots/staged_files.ts";
+import { preventMappings } from "./unmapped_reads.ts";
 
 /** For this long after a commit, a write skips its test for a stalled disk. See `write`. */
 const RECENT_COMMIT_MS = 5;
@@ -83,11 +87,14 @@ export class LevelDatabase implements Database {
   readonly #directory: StoreDirectory | undefined;
   readonly #diskSpace: DiskSpace | undefined;
   readonly #logTracker: LogTracker | undefined;
+  readonly #compactionWatch: CompactionWatch | undefined;
   /** Each promise resolves when its scan has released the tables that it reads. */
   readonly #openScans = new Set<Promise<void>>();
   readonly #rotation: ManifestRotation | undefined;
   /** Resolves when the running swap or rotation has reopened the database, or has failed to. */
   #reopening: Promise<void> | undefined;
+  /** Set once the database is large. */
+  #unmappedReads: Promise<AsyncDisposable> | undefined;
   #swapCount = 0;
   #lastCommitAt = -Infinity;
   #isWriting = false;
@@ -111,6 +118,7 @@ export class LevelDatabase implements Database {
     } else {
       const snapshots = new LevelSnapshots(this, location.directory.path, sizes);
       this.snapshots = snapshots;
+      this.#compactionWatch = new CompactionWatch(location.directory.path);
       this.#rotation = new ManifestRotation(location.directory.path, snapshots, {
         canReopen: () =>
           this.#openScans.size === 0 &&
@@ -192,13 +200,25 @@ export class LevelDatabase implements Database {
     const { promise: closed, resolve: onClosed } = Promise.withResolvers<void>();
     this.#openScans.add(closed);
 
+    const startedAt = performance.now();
+    let removeLinks: (() => Promise<void>) | undefined;
     try {
-      yield* scanSnapshot(this.#level, range, options);
+      for await (const rows of scanSnapshot(this.#level, range, options)) {
+        const isLong = this.#pointReader.isLarge && performance.now() - startedAt > LONG_SCAN_MS;
+        if (isLong && this.path !== undefined) {
+          removeLinks ??= await linkTables(this.path);
+        }
+        yield rows;
+      }
     } catch (error) {
       this.#fail(error);
     } finally {
       this.#openScans.delete(closed);
       onClosed();
+      if (removeLinks !== undefined) {
+        // A flush makes LevelDB delete the replaced tables. If it fails, so does the next write.
+        void this.#flushWriteBuffer().then(removeLinks, removeLinks);
+      }
     }
   }
 
@@ -230,6 +250,17 @@ export class LevelDatabase implements Database {
       this.#fail(error);
     } finally {
       this.#isWriting = false;
+      this.#compactionWatch?.reset();
+    }
+  }
+
+  get compactedAt(): number {
+    return this.#compactionWatch?.progressAt ?? -Infinity;
+  }
+
+  async watchCompaction(): Promise<void> {
+    if (this.#isWriting) {
+      await this.#compactionWatch?.sample();
     }
   }
 
@@ -395,6 +426,7 @@ export class LevelDatabase implements Database {
     await this.#releaseLog();
     const isHealthy = hasSoundFiles(this.recovery.health);
     await this.#level.close();
+    await (await this.#unmappedReads)?.[Symbol.asyncDispose]();
 
     await this.#recordCleanShutdown(isHealthy ? digestCache : undefined);
     await this.#directory?.close();
@@ -487,6 +519,14 @@ export class LevelDatabase implements Database {
       const tableBytes = await level.approximateSize(BEFORE_ALL_ROWS, AFTER_ALL_ROWS, ROW_ENCODING);
       this.#pointReader.tableBytes = tableBytes;
       this.#diskSpace?.recordTableSize(tableBytes, { isLogEmpty });
+      if (
+        this.#pointReader.isLarge &&
+        this.#location.type !== "caller-supplied" &&
+        !this.#isClosed
+      ) {
+        const parent = join(this.#location.directory.path, SNAPSHOTS_DIRECTORY);
+        await (this.#unmappedReads ??= preventMappings(parent));
+      }
     } catch {
       // Keep the last measurement. The database is being closed or reopened.
     } finally {

@@ -7,12 +7,13 @@ import {
   createTemporaryDirectory,
   removeAbandonedDirectories,
 } from "../directory/temporary_directory.ts";
+import { processMemoryBytes } from "../directory/process_memory.ts";
 import type { WitnessStorage } from "../model/position.ts";
 import { inUseError, openFailedError } from "../store_error.ts";
 import { DiskLevel } from "./disk_level.ts";
 import { type Level, rootCause, ROW_ENCODING } from "./level.ts";
 import { type DatabaseOptions, LevelDatabase } from "./level_database.ts";
-import { type Sizes, sizesFor } from "./sizes.ts";
+import { maxOpenTablesFor, type Sizes, sizesFor } from "./sizes.ts";
 import { measureVolume } from "./space/volume.ts";
 
 export type { Level };
@@ -76,6 +77,7 @@ async function createLevel(path: string): Promise<{ level: Level; sizes: Sizes }
     ...ROW_ENCODING,
     writeBufferSize: sizes.writeBufferBytes,
     maxFileSize: sizes.tableBytes,
+    maxOpenFiles: maxOpenTablesFor(sizes, processMemoryBytes()),
   });
 
   // Close the new ClassicLevel at once, or it would open itself. Opening damaged files can destroy

@@ -29,7 +29,7 @@ const MAX_CLOSING_WORK_MS = 1000;
 /** The largest store that the first pass compacts. A larger one would outlast that wait. */
 const MAX_FIRST_COMPACTION_BYTES = 32 * 1024 * 1024;
 
-type Job = BackgroundTask | "expire" | "purge";
+type Job = BackgroundTask | "expire" | "purge" | "watch";
 
 interface Parts extends WorkContext {
   database: Database;
@@ -97,6 +97,7 @@ export class Maintenance {
         await writer.flush();
       }
     });
+    void this.#runJob("watch", () => database.watchCompaction());
     startTask("garbage-collection", () => snapshots.enforceLimits());
     // Run these as separate jobs, because each can take minutes and would delay the others.
     void this.#runJob("expire", async () => {

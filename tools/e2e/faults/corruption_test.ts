@@ -1,5 +1,6 @@
+import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
-import { cp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { cp, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import {
   type NodeProcess,
@@ -94,6 +95,39 @@ describe("A replica that has lost writes which only one other replica has", func
     await damaged.start([upToDate]);
     await waitUntilSettled(nodes);
     await expectKeys([damaged], KEYS);
+  });
+});
+
+describe("A replica with a table that becomes unreadable", function () {
+  const { define } = useNodeProcesses(this);
+  const damaged = define("damaged", { flags: ["--log-level=silent"] });
+  const nodes = [damaged, define("second"), define("third")];
+
+  it("is ended by SIGBUS, and restores itself at its next start", async () => {
+    await startCluster(nodes);
+    // The cache keeps no value of this size, so each read needs the table.
+    const values = KEYS.map(() => randomBytes(20_000));
+    await Promise.all(KEYS.map((key, at) => damaged.client.put(key, values[at], { w: "all" })));
+    // A start moves the log into a table, which LevelDB maps into memory when it reads it.
+    await damaged.stop();
+    await damaged.start();
+    await waitUntilSettled(nodes);
+    const readAll = () => Promise.all(KEYS.map((key) => damaged.client.get(key, { r: "one" })));
+    await readAll();
+
+    // Like a bad sector, this makes the kernel unable to supply a mapped page.
+    const directory = storePath(damaged.dataDir);
+    for (const name of (await readdir(directory)).filter((each) => each.endsWith(".ldb"))) {
+      await truncate(join(directory, name), 4096);
+    }
+    await Promise.allSettled([readAll()]);
+    await waitUntil("the node has ended", () => !damaged.isRunning);
+    expect(damaged.exitSignal).to.equal("SIGBUS");
+
+    await damaged.start();
+    await waitUntilSettled(nodes);
+    await Promise.all(nodes.slice(1).map((node) => node.kill()));
+    expect(await readAll()).to.deep.equal(values);
   });
 });
 

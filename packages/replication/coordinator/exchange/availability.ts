@@ -129,7 +129,7 @@ export function isDiskStalled(
 ): boolean {
   const hasWaited = waitedMs > OUTAGE_CONFIRMATION_MS;
   if (memberId === placement.self.id) {
-    return map.writer.isStalled && (isWrite || hasWaited);
+    return map.writer.isHung && (isWrite || hasWaited);
   }
   if (reports.get(memberId)?.isWritable !== false) {
     return false;

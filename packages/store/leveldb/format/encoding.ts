@@ -13,6 +13,10 @@ export function maskedChecksum(bytes: Uint8Array): number {
   return (((crc >>> 15) | (crc << 17)) + CHECKSUM_MASK) >>> 0;
 }
 
+export function encodeVarint(value: number): number[] {
+  return value < 0x80 ? [value] : [(value & 0x7f) | 0x80, ...encodeVarint(value >>> 7)];
+}
+
 /** Reads consecutive fields. Reading a number beyond the end throws a `RangeError`. */
 export class FieldReader {
   readonly #bytes: Buffer;

@@ -3,7 +3,7 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { readIfExists } from "../../directory/durable_files.ts";
-import { FieldReader, maskedChecksum } from "./encoding.ts";
+import { encodeVarint, FieldReader, maskedChecksum } from "./encoding.ts";
 
 export const CURRENT_FILE = "CURRENT";
 /** LevelDB's diagnostic messages. It has no data, unlike the files whose names end in `.log`. */
@@ -20,7 +20,18 @@ const TYPE_OFFSET = 6;
 const FULL_FRAGMENT = 1;
 const LAST_FRAGMENT = 4;
 
-const TAG = { comparator: 1, logNumber: 2, compactPointer: 5, deletedTable: 6, newTable: 7 };
+const TAG = {
+  comparator: 1,
+  logNumber: 2,
+  nextNumber: 3,
+  lastSequence: 4,
+  compactPointer: 5,
+  deletedTable: 6,
+  newTable: 7,
+};
+
+/** LevelDB never compacts the tables of this level by itself. */
+const LAST_LEVEL = 6;
 
 export interface Manifest {
   /** The size in bytes of each table, by file name. */
@@ -71,6 +82,24 @@ function applyEdit(manifest: Manifest, fields: FieldReader): void {
         fields.readVarint();
     }
   }
+}
+
+/** Returns the manifest of a database with up to 1,000 empty tables, given by rising numbers. */
+export function encodeManifest(tableNumbers: readonly number[], tableBytes: number): Buffer {
+  const fields = [TAG.logNumber, 0, TAG.lastSequence, 0];
+  fields.push(TAG.nextNumber, ...encodeVarint((tableNumbers.at(-1) ?? 1) + 1));
+  for (const number of tableNumbers) {
+    // The ranges of the tables must not overlap, so each is named after its number. A name is
+    // preceded by its length, and followed by 8 bytes for its type and sequence number.
+    const name = [10, number >> 8, number & 0xff, ...new Uint8Array(8)];
+    fields.push(TAG.newTable, LAST_LEVEL, ...encodeVarint(number), ...encodeVarint(tableBytes));
+    fields.push(...name, ...name);
+  }
+
+  const fragment = Buffer.from([...new Uint8Array(TYPE_OFFSET), FULL_FRAGMENT, ...fields]);
+  fragment.writeUInt16LE(fields.length, LENGTH_OFFSET);
+  fragment.writeUInt32LE(maskedChecksum(fragment.subarray(TYPE_OFFSET)));
+  return fragment;
 }
 
 /** Checks a manifest or a write-ahead log in short steps. Yields false for damage. */
@@ -127,7 +156,7 @@ function* readFragments(bytes: Buffer): Generator<{ type: number; start: number;
   }
 }
 
-function fileName(number: number, extension: string): string {
+export function fileName(number: number, extension: string): string {
   return `${String(number).padStart(6, "0")}.${extension}`;
 }
 

@@ -76,6 +76,18 @@ export function salvageTable(table: Buffer): TableCondition {
   return damaged.length === 0 ? "intact" : "salvaged";
 }
 
+/** Returns a table without rows. One empty block serves as both its index and its metaindex. */
+export function encodeEmptyTable(): Buffer {
+  // The block has only its array of offsets, with a single 0, and the length of that array.
+  const blockBytes = 2 * WORD_BYTES;
+  const table = Buffer.alloc(blockBytes + TRAILER_BYTES + FOOTER_BYTES);
+  table.writeUInt32LE(1, WORD_BYTES);
+  table.writeUInt32LE(maskedChecksum(table.subarray(0, blockBytes + 1)), blockBytes + 1);
+  table.set([0, blockBytes, 0, blockBytes], blockBytes + TRAILER_BYTES);
+  table.set(MAGIC, table.length - MAGIC.length);
+  return table;
+}
+
 /** Returns undefined if the footer or the index is damaged. */
 function readLayout(table: Buffer): Layout | undefined {
   const footer = readFooter(table);

@@ -9,10 +9,11 @@ import { basename, dirname, join } from "node:path";
 import { performance, type TaskList } from "@dnd/async";
 import { BufferRing } from "../../buffer_ring.ts";
 import { replaceFile } from "../../directory/atomic_file.ts";
-import { linkOrCopy, readIfExists } from "../../directory/durable_files.ts";
+import { linkOrCopy } from "../../directory/durable_files.ts";
 import { WITNESS_FILE } from "../../directory/witness_file.ts";
 import { listByNumber, readManifest } from "../format/manifest.ts";
 import { salvageTable, verifyTable } from "../format/table.ts";
+import { readTable } from "./bad_sectors.ts";
 
 const LOST_DIRECTORY = "lost";
 const DATA_FILE_PATTERN = /\.(ldb|log)/;
@@ -63,7 +64,7 @@ export async function findFileDamage(
   const unchecked = [...tables];
   while (unchecked.length > 0 && performance.now() < deadline) {
     for (const [name, size] of unchecked.splice(Math.random() * unchecked.length, 1)) {
-      const table = await readIfExists(join(directory, name), ring);
+      const table = await readTable(join(directory, name), ring);
       if (table?.length !== size || salvageTable(table) !== "intact") {
         return { description: `the table ${name} is damaged`, needsRepair: table?.length !== size };
       }
@@ -78,7 +79,7 @@ export async function* verifyTables(directory: string, tasks: TaskList): AsyncGe
   const ring = new BufferRing(1);
   using task = tasks.start("table-check", names.length);
   for (const name of names) {
-    const table = await readIfExists(join(directory, name), ring);
+    const table = await readTable(join(directory, name), ring);
     if (table === undefined) {
       // A compaction removes a table from the manifest before it deletes the file. A missing
       // table is therefore damage only if the manifest still lists it.
@@ -94,7 +95,7 @@ export async function* verifyTables(directory: string, tasks: TaskList): AsyncGe
 export async function salvageTables(directory: string): Promise<void> {
   for (const name of await listByNumber(directory, ".ldb")) {
     const file = join(directory, name);
-    const table = (await readIfExists(file)) ?? Buffer.alloc(0);
+    const table = (await readTable(file)) ?? Buffer.alloc(0);
     const condition = salvageTable(table);
 
     if (condition === "salvaged") {

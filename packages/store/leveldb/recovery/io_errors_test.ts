@@ -70,7 +70,8 @@ describe("A store that is opened despite I/O errors", () => {
     [{ file: /\.log$/, inject: "openat:error=EMFILE:when=2" }, /^intact$/],
     [{ file: /\.log$/, inject: "read:error=EIO:when=3" }, /^intact$/],
     [{ file: /\.log$/, inject: "read:error=EIO" }, /\.log is unreadable.*EIO/],
-    [{ file: /\.ldb$/, inject: "read:error=EIO:when=1..2" }, /\.ldb is unreadable.*EIO/],
+    [{ file: /\.ldb$/, inject: "read:error=EIO:when=1..2" }, /^intact$/],
+    [{ file: /\.ldb$/, inject: "read,pread64:error=EIO" }, /\.ldb is unreadable.*EIO/],
     [{ file: /^CURRENT$/, inject: "read:error=EIO:when=1" }, /CURRENT is unreadable.*EIO/],
     [{ file: /^witness$/, inject: "read:error=EIO:when=1" }, /witness is unreadable.*EIO/],
   ];

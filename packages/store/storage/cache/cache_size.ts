@@ -1,5 +1,5 @@
 import { invalidArgument } from "@dnd/api";
-import { processMemoryBytes } from "./process_memory.ts";
+import { processMemoryBytes } from "../../directory/process_memory.ts";
 
 const MIB = 1024 * 1024;
 
