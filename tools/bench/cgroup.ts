@@ -7,6 +7,9 @@ import process from "node:process";
 const CGROUP_ROOT = "/sys/fs/cgroup";
 const REMOVAL_ATTEMPTS = 50;
 
+/** With the usual 100 ms, a node would act like a fast machine that stalls, not like a slow one. */
+export const QUOTA_PERIOD_MS = 20;
+
 const createdPaths = new Set<string>();
 
 /** The contents of the control files by their names, for each version of cgroups. */
@@ -39,6 +42,21 @@ export function createCgroup(
     throw new RangeError(`Cannot create a ${controller} cgroup: ${error}. Run as root on Linux`);
   }
   return path;
+}
+
+/** Limits a process to a number of cores, or changes its limit. */
+export function setCpuQuota(
+  { name, pid }: { name: string; pid: number | undefined },
+  cores: number,
+  periodMs: number = QUOTA_PERIOD_MS,
+): void {
+  const periodUs = 1000 * periodMs;
+  const quotaUs = Math.round(cores * periodUs);
+  const cgroup = createCgroup("cpu", `dnd-bench-${process.pid}-${name}`, {
+    v1: { "cpu.cfs_period_us": periodUs, "cpu.cfs_quota_us": quotaUs },
+    v2: { "cpu.max": `${quotaUs} ${periodUs}` },
+  });
+  writeFileSync(join(cgroup, "cgroup.procs"), String(pid));
 }
 
 function removeAll(): void {

@@ -35,6 +35,7 @@ const ASSET_PATHS = {
   "style.css": "site/style.css",
   "failover.svg": "failover.svg",
   "load.svg": "load.svg",
+  "overload.svg": "overload.svg",
 };
 
 const PACKAGE_ROOT = new URL("../", import.meta.url);

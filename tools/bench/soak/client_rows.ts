@@ -12,6 +12,7 @@ const WARM_UP_MS = 2000;
 const MEASURED_MS = 10_000;
 
 const MAX_REPEAT_SHARE = 0.05;
+const MIN_GOODPUT_SHARE = 0.8;
 /** A client may leave its node once, and return. */
 const MAX_NODE_CHANGES = 2;
 
@@ -39,6 +40,8 @@ interface Scenario {
   hasHungNode?: boolean;
   /** Whether calls may fail. Default: false. */
   allowsFailures?: boolean;
+  /** If set, the goodput must stay near that of this many workers for each client. */
+  peakWorkersPerClient?: number;
   /** Default: {@linkcode MAX_REPEAT_SHARE}. */
   maxRepeatShare?: number;
   /** Returns the function with which a worker makes its next call. */
@@ -91,6 +94,7 @@ const SCENARIOS: Record<string, Scenario> = {
     description: "12 clients, each with 150 workers that increment distinct keys",
     clientCount: 12,
     workersPerClient: 150,
+    peakWorkersPerClient: 15,
     allowsFailures: true,
     createCall({ client, nextKey }) {
       return () => client.increment(nextKey(), QUORUM);
@@ -154,6 +158,38 @@ async function runScenario(
   createClient: CreateClient,
   context: RowContext,
 ): Promise<void> {
+  const { peakWorkersPerClient: workersPerClient } = scenario;
+  const peak =
+    workersPerClient === undefined
+      ? undefined
+      : await measure({ ...scenario, workersPerClient }, createClient, context);
+  const measured = await measure(scenario, createClient, context);
+  await report(scenario, measured, context);
+
+  if (peak !== undefined) {
+    const share = goodputOf(measured) / goodputOf(peak);
+    context.expect(
+      share >= MIN_GOODPUT_SHARE,
+      `goodput against fewer workers: ${share.toFixed(2)}`,
+    );
+  }
+}
+
+interface Measurement {
+  calls: Calls;
+  measuredMs: number;
+  nodeChanges: number[];
+}
+
+function goodputOf({ calls, measuredMs }: Measurement): number {
+  return (1000 * calls.latenciesMs.length) / measuredMs;
+}
+
+async function measure(
+  scenario: Scenario,
+  createClient: CreateClient,
+  context: RowContext,
+): Promise<Measurement> {
   const { nodes } = context;
   const proxies = await Promise.all(
     Array.from({ length: scenario.clientCount }, () =>
@@ -189,16 +225,17 @@ async function runScenario(
   }
 
   const nodeChanges = proxies.map((proxy) => proxy.nodeChanges);
-  await report(scenario, { calls, measuredMs, nodeChanges }, context);
+  return { calls, measuredMs, nodeChanges };
 }
 
 async function report(
   { allowsFailures = false, maxRepeatShare = MAX_REPEAT_SHARE }: Scenario,
-  { calls, measuredMs, nodeChanges }: { calls: Calls; measuredMs: number; nodeChanges: number[] },
+  measured: Measurement,
   { nodes, expect, note }: RowContext,
 ): Promise<void> {
+  const { calls, nodeChanges } = measured;
   const { latenciesMs, errors, startedCount } = calls;
-  const goodput = (1000 * latenciesMs.length) / measuredMs;
+  const goodput = goodputOf(measured);
   const [p50, p99] = [0.5, 0.99].map((fraction) => percentile(latenciesMs, fraction).toFixed(0));
   expect(goodput > 0, `goodput: ${goodput.toFixed(1)}/s, p50 ${p50} ms, p99 ${p99} ms`);
 

@@ -7,8 +7,8 @@ import { WRITE_TOKEN } from "./requests.ts";
 import type { RowContext } from "./row.ts";
 
 /**
- * A connection has one request in flight, and a node rejects none until its slots and `burstSlots`
- * are taken. With too few connections for that, the load would merely slow down. A low rate uses
+ * A connection has one request in flight, and a node rejects none until a delay stands in its
+ * queues. With too few connections for that, the load would merely slow down. A low rate uses
  * fewer connections than this target, and rounding can double it.
  */
 const TARGET_PACED_CONNECTIONS = 4500;

@@ -17,6 +17,8 @@ const ABSENT_REVISION = 0;
 /** A gRPC message follows a compression flag of one byte, and its length. */
 const PREFIX_BYTES = 5;
 
+export type Requests = Pick<ClientHttp2Session, "request">;
+
 interface Method<Reply> {
   path: string;
   requestSerialize(request: object): Buffer;
@@ -67,7 +69,7 @@ export const etcdWithClient: Driver = {
  * @param others further comparisons, which must hold, and writes for the same transaction
  */
 export async function increment(
-  session: ClientHttp2Session,
+  session: Requests,
   key: Buffer,
   others: { compare: object[]; success: object[] } = { compare: [], success: [] },
 ): Promise<number> {
@@ -93,7 +95,7 @@ function loadKvService(): KvService {
 }
 
 export async function callKv<Name extends keyof Replies>(
-  session: ClientHttp2Session,
+  session: Requests,
   name: Name,
   request: object,
 ): Promise<Replies[Name]> {

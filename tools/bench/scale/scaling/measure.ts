@@ -8,21 +8,15 @@
 // A machine's speed drifts, so the layouts take turns. Warming up takes longer than a trial, so
 // each layout starts only once. Its processes are paused between its trials, because dozens of idle
 // nodes would use the time that the quotas leave, and run their sweeps during the trials of others.
-import { writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { join } from "node:path";
-import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 import { type Cluster, type NodeProcess, startCluster, sum, waitUntilSettled } from "@dnd/harness";
-import { createCgroup } from "../../cgroup.ts";
+import { setCpuQuota } from "../../cgroup.ts";
 import { groupOf, type Layout, layoutsOf, nameOf } from "./layout.ts";
 import { Traffic, type TrafficSettings, type Trial } from "./traffic.ts";
 
 /** The part of the machine that the quotas of the largest cluster add up to. */
 const CLUSTER_SHARE = 0.75;
-
-/** With the usual 100 ms, a node would act like a fast machine that stalls, not like a slow one. */
-const QUOTA_PERIOD_US = 20_000;
 
 /** Enough for a node to finish its RPCs before a pause, and to notice the pause afterwards. */
 const PAUSE_MARGIN_MS = 500;
@@ -132,14 +126,7 @@ async function takeTurn(
 }
 
 function setQuotas(nodes: readonly NodeProcess[], cores: number): void {
-  const quotaUs = Math.round(cores * QUOTA_PERIOD_US);
-  for (const { name, pid } of nodes) {
-    const cgroup = createCgroup("cpu", `dnd-bench-${process.pid}-${name}`, {
-      v1: { "cpu.cfs_period_us": QUOTA_PERIOD_US, "cpu.cfs_quota_us": quotaUs },
-      v2: { "cpu.max": `${quotaUs} ${QUOTA_PERIOD_US}` },
-    });
-    writeFileSync(join(cgroup, "cgroup.procs"), String(pid));
-  }
+  nodes.forEach(({ name, pid }) => setCpuQuota({ name, pid }, cores));
 }
 
 function describeResult(result: ScalingResult): string {

@@ -13,6 +13,7 @@ import { BUCKETS_PER_PARTITION, hashKey } from "@dnd/api";
 import { type Client, createClient } from "@dnd/client";
 import { cpuTimeMs, eventually, type NodeProcess, percentile, sample, sum } from "@dnd/harness";
 import { CheckedCommands, type Send, WrongReplyError } from "../../service/checked_commands.ts";
+import { sendThrough } from "../../service/client_commands.ts";
 import { counterKey, sessionKey } from "../../service/data_set.ts";
 import { MIX } from "../../service/workload.ts";
 import { planClients } from "./layout.ts";
@@ -99,7 +100,7 @@ export class Traffic {
         const client = createClient({ urls: order.map(({ url }) => url), ...options });
         const sources = coordinators.map((node) => ({
           commands,
-          send: sendThrough(client),
+          send: sendThrough(client, "quorum"),
           nodeIndex: nodes.indexOf(node),
           sessions: indexesFor(node, sessionKey),
           counters: indexesFor(node, counterKey),
@@ -213,30 +214,6 @@ async function succeeds(command: Promise<void>): Promise<boolean> {
     console.error(String(error));
     return false;
   }
-}
-
-/** Translates the Redis commands of {@linkcode CheckedCommands} into calls at quorum. */
-function sendThrough(client: Client): Send {
-  return async (command, ...args) => {
-    const key = String(args[0]);
-    const withTtl = () => ({ w: "quorum", ttlMs: 1000 * Number(args.at(-1)) }) as const;
-
-    switch (command) {
-      case "get": {
-        const value = await client.get<Uint8Array>(key, { r: "quorum" });
-        return value === undefined ? null : Buffer.from(value);
-      }
-      case "set":
-        await client.put(key, args[1], withTtl());
-        return "OK";
-      case "expire":
-        return (await client.touch(key, withTtl())) === undefined ? 0 : 1;
-      case "incr":
-        return (await client.increment(key, { w: "quorum" })).value;
-      default:
-        throw new RangeError(`Cannot send ${command} through the client`);
-    }
-  };
 }
 
 /** Returns the value of each counter on each node. */

@@ -2,10 +2,10 @@
 // etcd's terms. Its keys have no leases, and every request goes to its leader, both of which save
 // it work. An increment takes two requests.
 import { once } from "node:events";
-import { type ClientHttp2Session, connect } from "node:http2";
+import { connect } from "node:http2";
 import type { Cluster } from "@dnd/harness";
 import { deployEtcd } from "../../comparison/systems/etcd.ts";
-import { callKv, increment } from "../../comparison/systems/etcd_client.ts";
+import { callKv, increment, type Requests } from "../../comparison/systems/etcd_client.ts";
 import { HOST } from "../../comparison/systems/system.ts";
 import type { Send } from "../checked_commands.ts";
 import { createValue, sessionKey } from "../data_set.ts";
@@ -16,10 +16,15 @@ const PUTS_PER_TRANSACTION = 128;
 /** With the default of Node.js, the client itself would refuse requests during a backlog. */
 const MAX_BACKLOG_MEGABYTES = 1000;
 
-/** Starts and fills the members, which run until `cluster` is closed. */
+/**
+ * Starts and fills the members, which run until `cluster` is closed.
+ *
+ * @param timeoutMs the deadline of each request, which etcd is told. Default: none.
+ */
 export async function startEtcd(
   cluster: Cluster,
   keyCount: number,
+  timeoutMs?: number,
 ): Promise<{ pids: number[]; send: Send }> {
   const deployment = await deployEtcd(cluster);
   const session = connect(`http://${HOST}:${await deployment.findPort()}`, {
@@ -36,10 +41,12 @@ export async function startEtcd(
     }));
     await callKv(session, "Txn", { success });
   }
-  return { pids: deployment.pids, send: translateCommands(session) };
+  const deadline = timeoutMs === undefined ? {} : { "grpc-timeout": `${timeoutMs}m` };
+  const requests: Requests = { request: (headers) => session.request({ ...headers, ...deadline }) };
+  return { pids: deployment.pids, send: translateCommands(requests) };
 }
 
-function translateCommands(session: ClientHttp2Session): Send {
+function translateCommands(session: Requests): Send {
   return async (command, name, value) => {
     const key = Buffer.from(String(name));
     switch (command) {
