@@ -117,7 +117,7 @@ async function deliver(
     return reply;
   };
   const size = { operationCount: operations.length, sizeBytes: text.length };
-  const send = () => sendInWindow(transport, { group, calls: [call], routing, ...size }, start);
+  const send = () => sendInWindow(transport, { group, calls: [call], ...size }, start);
   void (batcher?.sendInOrder({ kind: "transaction", operations, limit }, send) ?? send());
 
   try {

@@ -11,7 +11,7 @@
 // The front ends keep the values of waiting operations in memory, within one limit for all their
 // requests and responses. The blocked operations of all bulkheads therefore share an *allowance*
 // for their values, and are refused beyond it. They would otherwise leave no room even for a read.
-import { DndError } from "@dnd/api";
+import { DndError, hasCode } from "@dnd/api";
 import { clearInterval, InFlightMap, performance, type Semaphore, setInterval } from "@dnd/async";
 import { type ClientId, REJECTIONS } from "./client_request.ts";
 import { type Applicant, FairQueue } from "./fair_queue.ts";
@@ -60,12 +60,19 @@ export interface Share {
   readonly claim: Claim;
 }
 
+/** The budget to which a running operation is charged. */
+interface Charge {
+  budget: FairQueue;
+  startedAt: number;
+  /** How many operations the budget had then. */
+  runningCount: number;
+}
+
 export class Bulkhead {
   readonly #main = new FairQueue(BULKHEAD_BYTES);
   readonly #limit = new RunningLimit(this.#main);
   readonly #blocked = new FairQueue(BULKHEAD_BYTES);
-  /** The budget to which each running operation is charged, and since when. */
-  readonly #running = new InFlightMap<Share, { budget: FairQueue; startedAt: number }>();
+  readonly #running = new InFlightMap<Share, Charge>();
   readonly #allowance: Semaphore;
   #checkTimer: NodeJS.Timeout | undefined;
 
@@ -141,7 +148,7 @@ export class Bulkhead {
     if (charge.budget === this.#blocked) {
       this.#allowance.release(share.claim.inputBytes);
     } else {
-      this.#limit.recordEnd(performance.now() - charge.startedAt);
+      this.#limit.recordEnd(performance.now() - charge.startedAt, charge.runningCount);
     }
     charge.budget.release(share.bytes);
   }
@@ -161,7 +168,11 @@ export class Bulkhead {
   }
 
   #charge(share: Share, budget: FairQueue): void {
-    this.#running.set(share, { budget, startedAt: performance.now() });
+    this.#running.set(share, {
+      budget,
+      startedAt: performance.now(),
+      runningCount: budget.runningCount,
+    });
   }
 
   async #waitFor(budget: FairQueue, { bytes, claim }: Share): Promise<void> {
@@ -173,7 +184,7 @@ export class Bulkhead {
     try {
       await budget.acquire(claim.request, bytes, claim.signal);
     } catch (error) {
-      throw error === REJECTIONS["queue-timeout"] ? error : TIMED_OUT;
+      throw hasCode(error, "too-many-requests") ? REJECTIONS["queue-timeout"] : TIMED_OUT;
     } finally {
       if (this.#main.waitingCount === 0) {
         clearInterval(this.#checkTimer);

@@ -28,7 +28,7 @@ interface Waiter {
   startBy: number;
   signal: AbortSignal | undefined;
   /** Ends the wait, and removes the waiter from its backlog. */
-  end(error?: unknown): void;
+  end(error?: Error): void;
 }
 
 /** The waiting requests of one client. It exists only while there are any. */
@@ -123,10 +123,10 @@ export class FairQueue {
       const { waiters } = this.#backlogs.getOrInsertComputed(clientId, () => new Backlog());
 
       const giveUp = () => {
-        waiter.end(signal?.reason);
+        waiter.end(signal?.reason as Error);
         this.#startWaiters();
       };
-      const end = (error?: unknown) => {
+      const end = (error?: Error) => {
         if (!waiters.delete(waiter)) {
           return;
         }
@@ -135,7 +135,7 @@ export class FairQueue {
         if (waiters.size === 0) {
           this.#backlogs.delete(clientId);
         }
-        return error === undefined ? resolve() : reject(error as Error);
+        return error === undefined ? resolve() : reject(error);
       };
       const waiter: Waiter = { weight, queuedAt, startBy, signal, end };
 
@@ -181,7 +181,7 @@ export class FairQueue {
       }
       if (now > waiter.startBy || waiter.signal?.aborted === true) {
         // A refusal uses no turn, or a batch would wait for one for each of its operations.
-        waiter.end(waiter.signal?.reason ?? REJECTIONS["queue-timeout"]);
+        waiter.end((waiter.signal?.reason as Error | undefined) ?? REJECTIONS["queue-timeout"]);
         continue;
       }
       if (!this.#hasRoomFor(waiter.weight)) {

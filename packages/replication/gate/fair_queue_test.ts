@@ -1,4 +1,5 @@
 import { expect } from "chai";
+import { failureOf } from "../_test_utils.ts";
 import { useVirtualTime } from "./_test_utils.ts";
 import { ClientRequest, REJECTIONS } from "./client_request.ts";
 import { FairQueue } from "./fair_queue.ts";
@@ -86,7 +87,7 @@ describe("FairQueue", () => {
 
   it("starts no request that has used half of its time", async () => {
     const client = { hasBackpressure: true, hasLeft: () => false };
-    const result = queue.acquire(new ClientRequest({ client, timeoutMs: 200 })).catch((e) => e);
+    const result = failureOf(queue.acquire(new ClientRequest({ client, timeoutMs: 200 })));
 
     await serve(1, 101);
 

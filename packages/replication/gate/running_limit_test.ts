@@ -21,11 +21,13 @@ describe("RunningLimit", () => {
   ): Promise<number> {
     const queue = new FairQueue(1_000);
     const limit = new RunningLimit(queue);
-    let running: number[] = [];
+    let running: { startedAt: number; count: number }[] = [];
 
     for (let elapsedMs = 0; elapsedMs < 20_000; elapsedMs += STEP_MS) {
       while (queue.waitingCount < 1_000) {
-        void queue.acquire(new ClientRequest()).then(() => running.push(performance.now()));
+        void queue
+          .acquire(new ClientRequest())
+          .then(() => running.push({ startedAt: performance.now(), count: queue.runningCount }));
       }
       limit.recordWait();
       if (isSaturated) {
@@ -35,10 +37,10 @@ describe("RunningLimit", () => {
       await time.clock.tickAsync(isSaturated ? 0 : STEP_MS);
 
       const endsBefore = performance.now() - latencyOf(running.length);
-      const ended = running.filter((startedAt) => startedAt <= endsBefore);
+      const ended = running.filter(({ startedAt }) => startedAt <= endsBefore);
       running = running.slice(ended.length);
-      for (const startedAt of ended) {
-        limit.recordEnd(performance.now() - startedAt);
+      for (const { startedAt, count } of ended) {
+        limit.recordEnd(performance.now() - startedAt, count);
         queue.release();
       }
     }
@@ -46,12 +48,16 @@ describe("RunningLimit", () => {
   }
 
   it("runs as many operations as a saturated CPU ends in about 300 ms", async () => {
-    expect(await settle((count) => count * 10, { isSaturated: true })).to.be.within(15, 45);
+    expect(await settle((count) => count * 10, { isSaturated: true })).to.be.within(20, 45);
     expect(await settle((count) => count, { isSaturated: true })).to.be.within(150, 450);
   });
 
   it("runs a few however slow the CPU is", async () => {
-    expect(await settle((count) => count * 500, { isSaturated: true })).to.equal(16);
+    expect(await settle((count) => count * 100, { isSaturated: true })).to.be.within(16, 32);
+  });
+
+  it("hardly limits slow operations if the loop is late for another reason", async () => {
+    expect(await settle(() => 350, { isSaturated: true })).to.be.above(500);
   });
 
   it("does not limit operations that are slow because the replicas are far away", async () => {

@@ -12,6 +12,7 @@ import {
   type InstallOptions,
   isWanted,
   OutgrownError,
+  ReassignedError,
   SnapshotTransfer,
   type Source,
   type SourceSize,
@@ -27,7 +28,7 @@ const MAX_OWN_FRACTION = 0.1;
 /** The required free space per snapshot byte, allowing for the local records and compactions. */
 const SPACE_FACTOR = 1.25;
 
-/** A bootstrap makes at most one attempt, and is `spent` afterwards. */
+/** A bootstrap makes one attempt, unless its partitions change, and is `spent` afterwards. */
 type State = { name: "idle" | "spent" } | { name: "running"; ended: Promise<void> };
 
 export function isWorthwhile(
@@ -50,7 +51,10 @@ export function isWorthwhile(
 async function findInherited(context: NodeContext, signal: AbortSignal): Promise<number[]> {
   const { placement, rpc } = context;
   const { self, states } = placement;
-  const absent = ALL_PARTITIONS.filter((partition) => states.stateOf(partition) === "absent");
+  // A partition that this node had before it learned of the member may still be bootstrapping.
+  const absent = ALL_PARTITIONS.filter(
+    (partition) => !states.isInSync(partition) && !isWanted(context, partition),
+  );
   const inherit = async (peer: Peer) => {
     const held = absent.filter((each) => placement.preferenceList(each).includes(peer.id));
     if (held.length === 0 || !peer.isAlive) {
@@ -115,12 +119,11 @@ export class FileCopy {
     try {
       await new SnapshotTransfer(this.#context, source, signal).run(this.#options);
     } catch (error) {
-      if (error instanceof OutgrownError) {
-        this.#reset();
-        return;
-      }
-      if (!signal.aborted) {
+      if (!signal.aborted && !(error instanceof OutgrownError)) {
         this.#context.events.emit("snapshotFailure", { peer: source.peer, error: error as Error });
+      }
+      if (error instanceof OutgrownError || error instanceof ReassignedError) {
+        return this.#reset();
       }
     }
     this.#state = { name: "spent" };

@@ -54,6 +54,12 @@ export interface Source extends SourceSize {
  */
 export class OutgrownError extends Error {}
 
+/**
+ * This node has lost most of the snapshot's partitions to another member. That may be its own
+ * predecessor, of which gossip has told it late, so it may soon need a new snapshot.
+ */
+export class ReassignedError extends Error {}
+
 /** Whether a partition is assigned to this node and bootstrapping, so that a copy includes it. */
 export function isWanted({ placement }: NodeContext, partition: number): boolean {
   const isBootstrapping = placement.states.stateOf(partition) === "bootstrapping";
@@ -202,6 +208,7 @@ export class SnapshotTransfer {
   #revalidate(): void {
     const { map, quarantine } = this.#context;
     const start = this.#start;
+    const countBefore = this.#partitions.length;
     this.#partitions = this.#partitions.filter(
       (partition) => this.#hasKeptState(partition) && isWanted(this.#context, partition),
     );
@@ -221,9 +228,10 @@ export class SnapshotTransfer {
       throw new OutgrownError();
     }
     if (!wantsMost(this.#partitions.length, this.#source)) {
-      throw new Error(
-        `This node needs only ${this.#partitions.length} of the snapshot's partitions`,
-      );
+      const message = `This node needs only ${this.#partitions.length} of the snapshot's partitions`;
+      throw this.#partitions.length < countBefore
+        ? new ReassignedError(message)
+        : new Error(message);
     }
   }
 }

@@ -11,7 +11,8 @@ export class CompactionWatch {
   /** When the tables were last seen to grow, by `performance.now()`. */
   progressAt: number = -Infinity;
   readonly #directory: string;
-  #newestTable: string | undefined;
+  /** What the samples of the pending write have found. */
+  #write: { newestTable?: string | undefined } = {};
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -19,17 +20,18 @@ export class CompactionWatch {
 
   /** Call this regularly while a write is pending. Calls must not overlap. Never rejects. */
   async sample(): Promise<void> {
-    const previous = this.#newestTable;
+    const write = this.#write;
+    const previous = write.newestTable;
     // A compaction may delete the file meanwhile, and the next sample then finds its successor.
-    this.#newestTable = await this.#describeNewestTable().catch(() => previous);
-    if (previous !== undefined && previous !== this.#newestTable) {
+    write.newestTable = await this.#describeNewestTable().catch(() => previous);
+    if (previous !== undefined && previous !== write.newestTable) {
       this.progressAt = performance.now();
     }
   }
 
   /** Call this when the write has ended. */
   reset(): void {
-    this.#newestTable = undefined;
+    this.#write = {};
   }
 
   async #describeNewestTable(): Promise<string> {

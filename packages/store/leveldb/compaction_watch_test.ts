@@ -14,7 +14,7 @@ describe("A write that LevelDB holds up for seconds", () => {
     const directory = createDirectory();
     await using map = await VersionedMap.open(directory);
     const stall = Promise.withResolvers<void>();
-    const { batch } = ClassicLevel.prototype;
+    const batch: unknown = Reflect.get(ClassicLevel.prototype, "batch");
     mock.method(ClassicLevel.prototype, "batch", function (this: ClassicLevel) {
       const chained = (batch as () => ReturnType<ClassicLevel["batch"]>).call(this);
       const write = chained.write.bind(chained);

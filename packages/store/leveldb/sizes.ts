@@ -27,12 +27,12 @@ export function sizesFor(volumeBytes: number): Sizes {
   };
 }
 
-/** The memory that an open table takes for its index and its Bloom filter, per byte of the table. */
+/** The memory that an open table takes for its index and its Bloom filter, per byte. */
 const MEMORY_PER_TABLE_BYTE = 0.013;
 
 /**
- * Returns how many tables LevelDB may keep open: as many as fit into a quarter of the memory. A read
- * of any other table must first load that table's whole index.
+ * Returns how many tables LevelDB may keep open: as many as fit into a quarter of the memory.
+ * A read of any other table must first load that table's whole index.
  */
 export function maxOpenTablesFor({ tableBytes }: Sizes, memoryBytes: number): number {
   return Math.floor(memoryBytes / 4 / (MEMORY_PER_TABLE_BYTE * tableBytes));

@@ -7,6 +7,7 @@
 // LevelDB has no option for this. But it maps only 1,000 tables in a process, and reads all further
 // ones with `pread`. While a large store is open, a *placeholder* database therefore keeps that
 // many empty tables open. Its files are deleted at once, and it costs about 4 MB of address space.
+// A store that becomes large while it is open keeps the few mappings that it has until then.
 import { link, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { ClassicLevel } from "classic-level";

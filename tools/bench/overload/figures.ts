@@ -6,7 +6,7 @@ import type { Outcome } from "./load.ts";
 const NORMAL_FACTOR = 3;
 const BUCKET_MS = 500;
 
-/** The goodput leaves out this part of a step, in which the first replies are still on their way. */
+/** The goodput leaves out this part of a step, in which the first replies are on their way. */
 const RAMP_SHARE = 0.2;
 
 /** One system at one offered load. Rates are in commands a second. */

@@ -87,6 +87,12 @@ export const FILE_COPY_MUTANTS: Record<string, Mutant> = {
     replacement: "",
     caughtBy: "files-after-gaining-partitions",
   },
+  "files: a node that learns of its predecessor late copies keys": {
+    file: FILE_COPY,
+    original: "|| error instanceof ReassignedError",
+    replacement: "",
+    caughtBy: "files-after-late-predecessor",
+  },
   "files: the partitions of a predecessor that has just been forgotten do not count": {
     file: FILE_COPY,
     original: "placement.isAssigned(partition)",

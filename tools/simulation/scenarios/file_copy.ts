@@ -12,7 +12,7 @@ import { MINUTE_MS, SECOND_MS, skipTime, sleep } from "../virtual_time.ts";
 import { assertWithin } from "./assertions.ts";
 import { KEY, put } from "./fixtures.ts";
 import { awaitThat, reportSize, storeOnlyOn } from "./long_work.ts";
-import { assertFilled, assertResult, joinUntil, KEY_COUNT } from "./paused_copy.ts";
+import { assertFilled, assertResult, joinUntil, KEY_COUNT, PausedCopy } from "./paused_copy.ts";
 import type { Scenario } from "./scenario.ts";
 
 const TWO_NODES = { size: 2, copyMethod: "files" } as const;
@@ -172,6 +172,33 @@ export const FILE_COPY_SCENARIOS: readonly Scenario[] = [
 
       await assertFilled(cluster);
       invariant(pulledCount === 0, `The sessions have pulled ${pulledCount} keys`);
+    },
+  },
+  {
+    id: "files-after-late-predecessor",
+    title: "fetches files again if a node learns of a dead member on its host during the download",
+    size: 2,
+    replicationFactor: 3,
+    hosts: ["a", "b"],
+    copyMethod: "files",
+    async run(cluster) {
+      await seedKeys(cluster, KEY_COUNT);
+      const receiver = cluster.addNode({ host: "c" });
+      await receiver.start();
+      const copy = await new PausedCopy(receiver, "store").reached();
+      const predecessor = cluster.addNode({ host: "c" });
+      await predecessor.start();
+      await awaitThat("the receiver knows its predecessor", () => receiver.peers.length === 3);
+      predecessor.crash();
+      await sleep(10 * SECOND_MS);
+
+      copy.resume();
+      await awaitThat("the first attempt ends", () => receiver.snapshotResults.length > 0);
+      cluster.removeNode(predecessor);
+
+      await assertFilled(cluster);
+      const results = receiver.snapshotResults.join();
+      invariant(/needs only.*installed$/.test(results), `The copies have ended as "${results}"`);
     },
   },
   {

@@ -230,8 +230,8 @@ export class AutoBatcher {
   #unblock(window: Window, batches: Batch[]): void {
     const { nodes } = this.#transport;
     for (const [fullUrl, queues] of window.blocked) {
-      for (const [queue, { routing }] of queues) {
-        if (nodes.preferredUrl(routing) === fullUrl && !tryPass(window, fullUrl)) {
+      for (const [queue, queued] of queues) {
+        if (nodes.preferredUrl(queued.routing) === fullUrl && !tryPass(queued, fullUrl)) {
           break;
         }
         queues.delete(queue);
@@ -294,7 +294,7 @@ export class AutoBatcher {
       }
 
       const url = this.#transport.nodes.preferredUrl(queued.routing);
-      if (!tryPass(window, url)) {
+      if (!tryPass(queued, url)) {
         return block(queued, url);
       }
 

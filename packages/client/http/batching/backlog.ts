@@ -7,8 +7,11 @@ import { performance } from "@dnd/async";
 import type { RecentLatency } from "../failover/recent_latency.ts";
 import type { TimeLimit } from "../time_limit.ts";
 
-/** Arrivals and departures are compared over this time. A backlog's first period is its burst. */
+/** Arrivals and departures are compared over this time. */
 const PERIOD_MS = 1_000;
+
+/** A backlog that grows for fewer periods in a row consists of bursts. */
+const MIN_GROWING_PERIODS = 3;
 
 /** Callers that each await their call arrive just as fast as they leave, and are no overload. */
 const MAX_ARRIVAL_RATIO = 1.2;
@@ -19,7 +22,8 @@ const OVERLOAD_WAIT_SHARE = 0.2;
 /** The calls that wait for one window. Times are by the monotonic clock. */
 export class Backlog {
   readonly #latency: RecentLatency;
-  #period = { startedAt: 0, isFirst: true, arrivedCount: 0, sentCount: 0 };
+  #period = { startedAt: 0, arrivedCount: 0, sentCount: 0 };
+  #growingCount = 0;
   /** The calls that were made until this time have the short wait. */
   #overloadedUntil = -Infinity;
 
@@ -30,7 +34,8 @@ export class Backlog {
   /** Counts a call that begins to wait. */
   join({ isEmpty }: { isEmpty: boolean }): void {
     if (isEmpty) {
-      this.#period = { startedAt: performance.now(), isFirst: true, arrivedCount: 0, sentCount: 0 };
+      this.#period = { startedAt: performance.now(), arrivedCount: 0, sentCount: 0 };
+      this.#growingCount = 0;
     }
     this.#endPeriodIfDue();
     this.#period.arrivedCount++;
@@ -57,17 +62,19 @@ export class Backlog {
 
   #endPeriodIfDue(): void {
     const now = performance.now();
-    const { startedAt, isFirst, arrivedCount, sentCount } = this.#period;
+    const { startedAt, arrivedCount, sentCount } = this.#period;
     if (now - startedAt < PERIOD_MS) {
       return;
     }
-    if (!isFirst && arrivedCount > MAX_ARRIVAL_RATIO * sentCount) {
+
+    // A period without any answer shows nothing. The cluster may have paused, and soon catch up.
+    if (this.#latency.answeredAt >= startedAt) {
+      const isGrowing = arrivedCount > MAX_ARRIVAL_RATIO * sentCount;
+      this.#growingCount = isGrowing ? this.#growingCount + 1 : 0;
+    }
+    if (this.#growingCount >= MIN_GROWING_PERIODS) {
       this.#overloadedUntil = now + PERIOD_MS;
     }
-
-    // Keep a part of the counts, because calls leave in batches, of which a period has few.
-    const kept = isFirst ? 0 : 0.5;
-    const counts = { arrivedCount: kept * arrivedCount, sentCount: kept * sentCount };
-    this.#period = { startedAt: now, isFirst: false, ...counts };
+    this.#period = { startedAt: now, arrivedCount: 0, sentCount: 0 };
   }
 }

@@ -5,6 +5,7 @@
 // refuse. But a single request can also be slow because of its keys. So a further one is sent after
 // a while in any case, and if that is much faster, the earlier ones no longer count.
 import { performance } from "@dnd/async";
+import type { TimeLimit } from "../time_limit.ts";
 import type { RecentLatency } from "../failover/recent_latency.ts";
 
 const MAX_OPEN_REQUESTS = 4;
@@ -16,7 +17,10 @@ const MAX_TOTAL_LATENCY_MS = 500;
 const MIN_WAIT_MS = 50;
 const MAX_WAIT_MS = 500;
 
-/** A request is slow for a reason of its own once it has taken this many times as long as others. */
+/** Unless the nodes are overloaded, a call waits here for at most this share of its timeout. */
+const MAX_WAIT_SHARE = 0.1;
+
+/** A request is slow for its own reasons once it has taken this many times as long as others. */
 const OUTLIER_RATIO = 3;
 
 /** The requests of one consistency level to one node. Times are by the monotonic clock. */
@@ -29,8 +33,8 @@ export class Gathering {
     this.#latency = latency;
   }
 
-  /** When the next request may leave, unless one ends before. */
-  get opensAt(): number {
+  /** Returns when a call may leave, unless a request ends before. */
+  opensAt({ endsAt, timeoutMs }: TimeLimit): number {
     const [oldest] = this.#open;
     const latest = this.#open.at(-1);
     if (oldest === undefined || latest === undefined) {
@@ -43,7 +47,12 @@ export class Gathering {
       return 0;
     }
     const waitMs = Math.min(Math.max(latest.sentAt - oldest.sentAt, MIN_WAIT_MS), MAX_WAIT_MS);
-    return latest.sentAt + Math.max(waitMs, OUTLIER_RATIO * this.#latency.ms);
+    if (this.#latency.isOverloaded) {
+      return latest.sentAt + Math.max(waitMs, OUTLIER_RATIO * this.#latency.ms);
+    }
+    // The nodes may only be far away, and further requests then do no harm.
+    const opensAt = latest.sentAt + Math.max(waitMs, this.#latency.ms / 2);
+    return Math.min(opensAt, endsAt - (1 - MAX_WAIT_SHARE) * timeoutMs);
   }
 
   /** Counts a request, and returns the function that ends it. */

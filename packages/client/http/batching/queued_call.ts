@@ -86,8 +86,8 @@ export function weightOf(sizeBytes: number): number {
 }
 
 /** Whether a call may leave for a node now. If not, the window reports when it may. */
-export function tryPass({ requests, gatherings }: Window, url: string): boolean {
-  return requests.tryPass(url, gatherings?.get(url)?.opensAt);
+export function tryPass({ window, call }: QueuedCall, url: string): boolean {
+  return window.requests.tryPass(url, window.gatherings?.get(url)?.opensAt(call.limit));
 }
 
 export function isWorthSending({ call, hasAwaitedReads }: QueuedCall, now: number): boolean {

@@ -2,7 +2,6 @@
 // largest, or to about 4 MiB. The rest wait in the client, in order.
 import type { Slot } from "../delivery/plan.ts";
 import type { Call } from "../failover/call.ts";
-import type { Routing } from "../failover/node_selector.ts";
 import type { TimeLimit } from "../time_limit.ts";
 import type { Transport } from "../transport.ts";
 import { Backlog } from "./backlog.ts";
@@ -21,7 +20,6 @@ interface WindowedRequest {
   calls: readonly Call[];
   operationCount: number;
   sizeBytes: number;
-  routing?: Routing | undefined;
 }
 
 interface Waiter extends WindowedRequest {
@@ -85,8 +83,9 @@ class RequestQueue {
 
   #startWaiters(): void {
     for (const waiter of this.#waiters) {
-      const { calls, operationCount, sizeBytes, routing } = waiter;
-      const url = this.#transport.nodes.preferredUrl(routing);
+      const { calls, operationCount, sizeBytes } = waiter;
+      // All requests count for the home, so the window is empty again after a failover.
+      const url = this.#transport.nodes.preferredUrl();
       if (!this.#window.tryPass(url)) {
         return;
       }

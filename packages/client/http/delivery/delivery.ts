@@ -28,6 +28,9 @@ import { createTags } from "../failover/tags.ts";
 /** A hedge of more calls would cost a node that is merely slow too much. */
 const MAX_HEDGED_CALLS = 32;
 
+/** After this share of its timeout, a request is hedged however many calls it has. */
+const STUCK_SHARE = 0.25;
+
 /** How long a silent node may still answer. For some writes, nothing else can tell the outcome. */
 const LAST_CHANCE_MS = 2_000;
 
@@ -236,6 +239,7 @@ export class Delivery<C extends Call> implements Carrier {
 
     const refusals = answers.filter(({ error }) => error?.status === 429);
     if (refusals.length > 0) {
+      this.#context.nodes.latency.recordRefusal();
       // The calls that wait for a retry are limited by the budget, and must not keep others back.
       const retryAfterMs = refusals[0]?.error?.retryAfterMs;
       this.#plan.slot?.release({ share: refusals.length / answers.length, retryAfterMs });
@@ -257,7 +261,7 @@ export class Delivery<C extends Call> implements Carrier {
       const { sentAt } = earlier.find(({ endpoint }) => endpoint.url !== send.endpoint.url) ?? send;
       this.#context.delay.addSample(performance.now() - sentAt, send.delayMs);
       if (this.#plan.isCheap) {
-        this.#context.nodes.latency.record(performance.now() - send.sentAt);
+        this.#context.nodes.latency.recordAnswer(performance.now() - send.sentAt);
       }
     }
     const { hasWon, seeksMajority } = verdict;
@@ -311,7 +315,12 @@ export class Delivery<C extends Call> implements Carrier {
     const { isCheap, group, probe } = this.#plan;
     const { delay, budget, nodes } = this.#context;
     const callCount = selectCalls(this.#plan.calls, mayHedge).length;
-    const isCostly = overdue.isTransferring || callCount > MAX_HEDGED_CALLS;
+    const overdueMs = performance.now() - (this.#open[0] as Send).sentAt;
+    const patienceMs = STUCK_SHARE * this.#firstPending.limit.timeoutMs;
+    // A node can pass its probes and still hang on every key.
+    const isStuck =
+      this.#open.length === 1 && overdueMs > patienceMs && !nodes.latency.isOverloaded;
+    const isCostly = overdue.isTransferring || (callCount > MAX_HEDGED_CALLS && !isStuck);
     // Without a probe, only a repeat can show that the node is silent.
     const mayRepeat = isCheap && callCount > 0 && (!isCostly || probe === undefined);
     const endpoint = mayRepeat ? this.#nextEndpoint(this.#open) : undefined;
@@ -319,16 +328,12 @@ export class Delivery<C extends Call> implements Carrier {
     if (waitMs > 0) {
       return this.#hedgeAfter(waitMs);
     }
-    if (endpoint !== undefined && budget.tryPay("hedge")) {
+    if (endpoint !== undefined && budget.tryPay(isStuck ? "retry" : "hedge")) {
       return this.#repeatAt(endpoint);
     }
 
     // While all nodes seem to be slow, a probe needs a better reason.
-    const overdueMs = performance.now() - (this.#open[0] as Send).sentAt;
-    if (
-      !budget.isLow ||
-      overdueMs > Math.min(nodes.checks.timeoutMs, this.#firstPending.limit.timeoutMs / 4)
-    ) {
+    if (!budget.isLow || overdueMs > Math.min(nodes.checks.timeoutMs, patienceMs)) {
       this.#probe(this.#open);
     }
     this.#hedgeAfter(PROBE_INTERVAL_MS);

@@ -189,7 +189,7 @@ describe("A client under load", () => {
     const outcomes = await run(Promise.all(await offer(() => CALLS.puts(client), 200, 10_000)));
 
     expect(successesOf(outcomes)).to.have.length(outcomes.length);
-    expect(cluster.calls.length).to.be.below(40);
+    expect(cluster.calls.length).to.be.below(70);
   });
 
   it("holds no call up for long behind slow keys", async () => {
@@ -198,7 +198,7 @@ describe("A client under load", () => {
     setFaults((serve, request) =>
       delay(request.ops[0]?.key.startsWith("slow") ? 8_000 : 1)(serve, request),
     );
-    await offer(() => client.put(`slow${keyCount++}`, 1), 10, 1_000);
+    void Promise.all(await offer(() => client.put(`slow${keyCount++}`, 1), 10, 1_000));
     await time.clock.tickAsync(500);
 
     const outcomes = await run(Promise.all(await offer(() => CALLS.puts(client), 50, 3_000)));
@@ -206,11 +206,59 @@ describe("A client under load", () => {
     expect(Math.max(...outcomes.map((at) => at.endedAt - at.startedAt))).to.be.below(600);
   });
 
+  it("keeps other calls fast beside a caller that always uses a slow key", async () => {
+    const client = await connect();
+    setFaults((serve, request) =>
+      delay(request.ops.some(({ key }) => key === "slow") ? 3_000 : 2)(serve, request),
+    );
+    const slowCaller = (async () => {
+      while (performance.now() < 20_000) {
+        await client.get("slow");
+      }
+    })();
+
+    const outcomes = await run(Promise.all(await offer(() => CALLS.puts(client), 10, 20_000)));
+    await run(slowCaller);
+
+    const slow = outcomes.filter(({ startedAt, endedAt }) => endedAt - startedAt > 200);
+    expect(slow.length).to.be.below(0.1 * outcomes.length);
+  });
+
+  it("fails no call because the nodes are far away", async () => {
+    setFaults(delay(300));
+    const client = await connect({ timeoutMs: 1_000 });
+
+    const call = () => client.put(`k${keyCount++}`, 1, { timeoutMs: 600 });
+    const outcomes = await run(Promise.all(await offer(call, 50, 4_000)));
+
+    expect(successesOf(outcomes)).to.have.length(outcomes.length);
+  });
+
+  it("fails no call if the nodes pause for five seconds", async () => {
+    const client = await connect();
+    setFaults((serve, request) => delay(Math.max(5_000 - performance.now(), 2))(serve, request));
+
+    const outcomes = await run(Promise.all(await offer(() => CALLS.puts(client), 200, 8_000)));
+
+    expect(successesOf(outcomes)).to.have.length(outcomes.length);
+  });
+
+  it("moves a large batch away from a node that passes its probes, and hangs on keys", async () => {
+    const client = await connect();
+    cluster.faults["a"] = (serve, request) =>
+      (request.ops.length > 0 ? hang : delay(1))(serve, request);
+
+    await run(Promise.all(Array.from({ length: 100 }, () => CALLS.puts(client))));
+
+    expect(cluster.hosts).to.equal("a b");
+  });
+
   it("has one probe of a node in flight, whatever is overdue there", async () => {
     const client = await connect({ autoBatch: false });
     setFaults(hang);
 
-    await offer(() => client.put(`k${keyCount++}`, "x".repeat(100_000)), 10, 1_500);
+    const putLarge = () => client.put(`k${keyCount++}`, "x".repeat(100_000));
+    void Promise.all(await offer(putLarge, 10, 1_500));
 
     const probes = cluster.requests.filter(({ ops }) => ops.length === 0);
     expect(probes.map(({ host }) => host)).to.deep.equal(["a", "b", "c"]);

@@ -19,7 +19,7 @@ export class Rotations {
   #failedCount = 0;
   #backoff: Backoff | undefined;
 
-  /** Whether the next send would add to the load, instead of moving it from a node that has failed. */
+  /** Whether the next send would add to the load, instead of moving it from a failed node. */
   get isNextSendExtra(): boolean {
     const error = this.failures.at(-1)?.error ?? this.#previousError;
     if (error === undefined || (error.code === "unreachable" && error.outcome === "not-applied")) {

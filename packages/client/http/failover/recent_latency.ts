@@ -1,4 +1,14 @@
+// What a client knows of the load on its cluster.
+//
+// One slow answer shows little, because it may be due to its key. The latency of the nodes is
+// therefore that of the fastest recent answer, unless a node has said that it is overloaded.
+import { performance } from "@dnd/async";
 import type { TimeLimit } from "../time_limit.ts";
+
+const SAMPLE_COUNT = 4;
+
+/** For how long after a refusal the cluster counts as overloaded. */
+const OVERLOAD_MEMORY_MS = 10_000;
 
 /** A call is sent only if it has this many times as long left as recent ones have taken. */
 const HEADROOM = 2;
@@ -7,13 +17,29 @@ const HEADROOM = 2;
 export const MIN_REMAINING_SHARE = 0.2;
 const MAX_REMAINING_SHARE = 0.7;
 
-/** How long the nodes have taken to answer a client's calls. It rises at once, and falls fast. */
+/** Times are by the monotonic clock. */
 export class RecentLatency {
-  /** Before the first answer, assume a busy cluster. */
-  ms = 250;
+  answeredAt: number = -Infinity;
+  #refusedAt = -Infinity;
+  #samplesMs: number[] = [];
 
-  record(latencyMs: number): void {
-    this.ms = Math.max(latencyMs, (this.ms + latencyMs) / 2);
+  get isOverloaded(): boolean {
+    return performance.now() - this.#refusedAt < OVERLOAD_MEMORY_MS;
+  }
+
+  /** Before the first answer, it assumes a busy cluster. */
+  get ms(): number {
+    const samples = this.#samplesMs.length > 0 ? this.#samplesMs : [250];
+    return this.isOverloaded ? Math.max(...samples) : Math.min(...samples);
+  }
+
+  recordAnswer(latencyMs: number): void {
+    this.answeredAt = performance.now();
+    this.#samplesMs = [...this.#samplesMs.slice(1 - SAMPLE_COUNT), latencyMs];
+  }
+
+  recordRefusal(): void {
+    this.#refusedAt = performance.now();
   }
 
   /**

@@ -75,7 +75,7 @@ export class ResourceLimits {
     });
   }
 
-  /** Responds with 429 if a request's client has overloaded its queue, and returns whether it did. */
+  /** Responds with 429 if a client has overloaded its queue, and returns whether it did. */
   refuseIfOverloaded(ctx: RequestContext, findRoute: () => Route | undefined): boolean {
     if (this.admission.queuedCount === 0) {
       return false;

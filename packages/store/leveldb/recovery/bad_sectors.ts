@@ -1,6 +1,7 @@
 // Tells a table with bad sectors from a disk that fails as a whole. The former is damage like any
 // other, which costs a few blocks. The latter may pass, so it must not make the store drop data.
 import { open } from "node:fs/promises";
+import { sleep } from "@dnd/async";
 import type { BufferRing } from "../../buffer_ring.ts";
 import { readIfExists } from "../../directory/durable_files.ts";
 
@@ -8,6 +9,8 @@ const PAGE_BYTES = 4096;
 
 /** A disk can take seconds to give up on each. */
 const MAX_BAD_PAGES = 16;
+
+const SECOND_CHANCE_DELAY_MS = 1_000;
 
 /**
  * Like `readIfExists`, but has zeros in place of unreadable pages, which then fail their checksums.
@@ -44,6 +47,7 @@ async function readPages(file: string): Promise<Buffer | undefined> {
   }
 
   // Give each page a second chance, in case the whole disk was away for a moment.
+  await sleep(badOffsets.length > 0 ? SECOND_CHANCE_DELAY_MS : 0);
   for (const offset of badOffsets) {
     await tryRead(offset);
   }
