@@ -23,7 +23,7 @@ const MIN_LARGE_BYTES = 128 * MIB;
 const MAX_RETAINED_BYTES = 4096;
 
 /** The most concurrent seeks of one read. More would block the event loop, or delay a commit. */
-const CONCURRENCY = 16;
+const CONCURRENCY = 32;
 
 const SLOW_SEEK_MS = 5;
 const MAX_GAPS = 256;
@@ -99,7 +99,9 @@ export class PointReader {
       }
       return row?.[0] === name ? row[1] : undefined;
     } finally {
-      await iterator.close();
+      // Do not wait for this, which on a busy event loop would take as long as the read itself.
+      // Ignore an error, because the iterator has already reported any that concerns the row.
+      iterator.close().catch(() => undefined);
     }
   }
 

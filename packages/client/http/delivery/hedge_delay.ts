@@ -3,6 +3,9 @@ import { performance } from "@dnd/async";
 /** A healthy node is rarely slower than this, and a user rarely notices it. */
 export const MIN_DELAY_MS = 100;
 
+/** A node is silent once it has had this many times as long as another needed for an answer. */
+export const SILENCE_RATIO = 3;
+
 /** The delay leaves this much room above the slowest of the recent responses. */
 const HEADROOM = 1.5;
 

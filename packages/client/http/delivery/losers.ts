@@ -1,13 +1,10 @@
 // When a send wins, the client leaves the nodes that were slower or have failed. This file decides
 // which of them those are, and which are silent, so that all their pending calls are repeated.
 import { performance } from "@dnd/async";
-import { MIN_DELAY_MS } from "./hedge_delay.ts";
+import { MIN_DELAY_MS, SILENCE_RATIO } from "./hedge_delay.ts";
 import type { Failure } from "../failover/node_selector.ts";
 import type { DeliveryContext } from "./plan.ts";
 import type { Send } from "./send.ts";
-
-/** A node is silent once it has had this many times as long as another needed for an answer. */
-export const SILENCE_RATIO = 3;
 
 /** The sends of one delivery, at the moment that one of them has won. */
 export interface Race {

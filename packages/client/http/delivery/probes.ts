@@ -8,7 +8,7 @@ import { nextPoll, performance, resultWithin } from "@dnd/async";
 import type { Endpoint } from "../failover/endpoint.ts";
 import type { Health, Question } from "../failover/health_checks.ts";
 import type { NodeSelector } from "../failover/node_selector.ts";
-import { SILENCE_RATIO } from "./losers.ts";
+import { SILENCE_RATIO } from "./hedge_delay.ts";
 import type { RetryBudget } from "./retry_budget.ts";
 
 /** The least time between two probes of a node. */
