@@ -8,7 +8,7 @@
 // that it has not fallen below the target for a whole interval. It has two effects:
 //
 //   - A client whose own delay stands is refused, before its next request costs the node anything.
-//   - While any client's delay stands, the requests that join may wait only briefly.
+//   - While any client's delay stands, a request that has to compete with others waits only briefly.
 import { offAbort, onAbort, performance } from "@dnd/async";
 import { type ClientId, REJECTIONS } from "./client_request.ts";
 
@@ -118,7 +118,9 @@ export class FairQueue {
       signal?.throwIfAborted();
       const { clientId } = applicant;
       const queuedAt = performance.now();
-      const isStanding = this.#waitingCount > 0 && queuedAt - this.#standingAt < INTERVAL_MS;
+      // A client alone keeps its full wait, so that a single large batch is not refused in part.
+      const hasOthers = this.#backlogs.size > Number(this.#backlogs.has(clientId));
+      const isStanding = hasOthers && queuedAt - this.#standingAt < INTERVAL_MS;
       const startBy = applicant.joinQueue({ isStanding });
       const { waiters } = this.#backlogs.getOrInsertComputed(clientId, () => new Backlog());
 

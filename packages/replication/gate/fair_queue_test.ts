@@ -85,6 +85,16 @@ describe("FairQueue", () => {
     expect(events).to.deep.equal(["early", "early", "late refused", "late refused", "redis"]);
   });
 
+  it("gives a client that is alone its full wait", async () => {
+    submit("batch", { count: 2 });
+    await serve(1, 600);
+    submit("batch");
+
+    await serve(2, 1_100);
+
+    expect(events).to.deep.equal(["batch", "batch", "batch"]);
+  });
+
   it("starts no request that has used half of its time", async () => {
     const client = { hasBackpressure: true, hasLeft: () => false };
     const result = failureOf(queue.acquire(new ClientRequest({ client, timeoutMs: 200 })));

@@ -38,6 +38,7 @@ interface OpenRequest {
 
 /** What a window has sent to one node. Times are by the monotonic clock. */
 interface Traffic {
+  limit: number;
   /** Includes the calls that are about to be sent. */
   weight: number;
   /** The oldest comes first. */
@@ -45,16 +46,14 @@ interface Traffic {
   pausedUntil: number;
 }
 
-/** Limits the requests of one kind. Each node has its own traffic, but all share the limit. */
+/** Limits the requests of one kind, for each node. */
 export class SendWindow {
   readonly #options: WindowOptions;
   readonly #traffic = new Map<string, Traffic>();
-  #limit: number;
   #wakeUp: { at: number; timer: ReturnType<typeof setTimeout> } | undefined;
 
   constructor(options: WindowOptions) {
     this.#options = options;
-    this.#limit = INITIAL_SHARE * options.maxWeight;
   }
 
   /**
@@ -96,6 +95,7 @@ export class SendWindow {
 
   #trafficOf(url: string): Traffic {
     return this.#traffic.getOrInsertComputed(url, () => ({
+      limit: INITIAL_SHARE * this.#options.maxWeight,
       weight: 0,
       open: new Set(),
       pausedUntil: 0,
@@ -103,7 +103,7 @@ export class SendWindow {
   }
 
   /** Returns when the next call may leave, unless a request ends before. */
-  #opensAt({ weight, open, pausedUntil }: Traffic, now: number): number {
+  #opensAt({ limit, weight, open, pausedUntil }: Traffic, now: number): number {
     if (weight >= this.#options.maxWeight) {
       return Infinity;
     }
@@ -111,13 +111,13 @@ export class SendWindow {
     let opensAt = pausedUntil;
     let countedWeight = weight;
     for (const request of open) {
-      if (countedWeight < this.#limit) {
+      if (countedWeight < limit) {
         break;
       }
       countedWeight -= request.weight;
       opensAt = Math.max(opensAt, request.sentAt + STUCK_MS);
     }
-    return countedWeight < this.#limit ? opensAt : now + STUCK_MS;
+    return countedWeight < limit ? opensAt : now + STUCK_MS;
   }
 
   #close(traffic: Traffic, request: OpenRequest, refusal: Parameters<Slot["release"]>[0]): void {
@@ -129,13 +129,13 @@ export class SendWindow {
 
     if (refusal === undefined) {
       const growth = now - request.sentAt < PROMPT_MS ? GROWTH.prompt : GROWTH.slow;
-      if (2 * traffic.weight >= this.#limit) {
-        this.#limit = Math.min(this.#limit + growth * request.weight, maxWeight);
+      if (2 * traffic.weight >= traffic.limit) {
+        traffic.limit = Math.min(traffic.limit + growth * request.weight, maxWeight);
       }
       traffic.pausedUntil = 0;
     } else if (maxWeight < Infinity) {
-      const accepted = Math.min(this.#limit, traffic.weight - refusal.share * request.weight);
-      this.#limit = Math.max(accepted * DECREASE_FACTOR, MIN_LIMIT);
+      const accepted = Math.min(traffic.limit, traffic.weight - refusal.share * request.weight);
+      traffic.limit = Math.max(accepted * DECREASE_FACTOR, MIN_LIMIT);
       const pauseMs = Math.min(refusal.retryAfterMs ?? MAX_PAUSE_MS, MAX_PAUSE_MS);
       traffic.pausedUntil = refusal.share === 1 ? now + pauseMs : 0;
     }

@@ -239,7 +239,7 @@ function parseRequest({ host, pathname: path, searchParams }: URL, init: Request
   let ops: WireOperation[] = [];
   if (route === "batch") {
     ops = (JSON.parse(text) as { ops: WireOperation[] }).ops;
-  } else if (key !== undefined && route !== "health" && method !== "HEAD") {
+  } else if (key !== undefined && route !== "health") {
     const isIncrement = route !== "kv";
     const operation = {
       op: isIncrement ? "increment" : method.toLowerCase(),

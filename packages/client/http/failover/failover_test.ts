@@ -122,7 +122,7 @@ async function forEachCase(
 }
 
 function callsTo({ requests }: ScriptedNode): string[] {
-  return requests.filter((request) => !request.includes("/health/") && !request.startsWith("HEAD"));
+  return requests.filter((request) => !request.includes("/health/"));
 }
 
 /** Repeats a call until one of them neither fails nor goes to the node. */

@@ -55,10 +55,7 @@ describe("A client with several URLs", () => {
   async function fetch(text: string, { method, body }: RequestInit): Promise<FetchResponse> {
     const url = new URL(text);
     const { host, pathname } = url;
-    // A HEAD request only stands in for a call, to find out whether its node is silent.
-    if (method !== "HEAD") {
-      requests.push(url);
-    }
+    requests.push(url);
     await sleep(pathname === "/batch" ? 10 : 1);
 
     const inSync = PARTITIONS.filter((partition) => host.startsWith(groupOf(partition)));
