@@ -63,15 +63,13 @@ export class Backlog {
   #endPeriodIfDue(): void {
     const now = performance.now();
     const { startedAt, arrivedCount, sentCount } = this.#period;
-    if (now - startedAt < PERIOD_MS) {
+    // A period lasts until an answer. The cluster may have paused, and soon catch up.
+    if (now - startedAt < PERIOD_MS || this.#latency.answeredAt < startedAt) {
       return;
     }
 
-    // A period without any answer shows nothing. The cluster may have paused, and soon catch up.
-    if (this.#latency.answeredAt >= startedAt) {
-      const isGrowing = arrivedCount > MAX_ARRIVAL_RATIO * sentCount;
-      this.#growingCount = isGrowing ? this.#growingCount + 1 : 0;
-    }
+    const isGrowing = arrivedCount > MAX_ARRIVAL_RATIO * sentCount;
+    this.#growingCount = isGrowing ? this.#growingCount + 1 : 0;
     if (this.#growingCount >= MIN_GROWING_PERIODS) {
       this.#overloadedUntil = now + PERIOD_MS;
     }

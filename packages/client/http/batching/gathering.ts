@@ -28,6 +28,8 @@ export class Gathering {
   readonly #latency: RecentLatency;
   /** The oldest comes first. */
   #open: { sentAt: number }[] = [];
+  /** When the most urgent of the waiting calls must leave. It takes those before it along. */
+  #dueAt = Infinity;
 
   constructor(latency: RecentLatency) {
     this.#latency = latency;
@@ -51,14 +53,15 @@ export class Gathering {
       return latest.sentAt + Math.max(waitMs, OUTLIER_RATIO * this.#latency.ms);
     }
     // The nodes may only be far away, and further requests then do no harm.
-    const opensAt = latest.sentAt + Math.max(waitMs, this.#latency.ms / 2);
-    return Math.min(opensAt, endsAt - (1 - MAX_WAIT_SHARE) * timeoutMs);
+    this.#dueAt = Math.min(this.#dueAt, endsAt - (1 - MAX_WAIT_SHARE) * timeoutMs);
+    return Math.min(latest.sentAt + Math.max(waitMs, this.#latency.ms / 2), this.#dueAt);
   }
 
   /** Counts a request, and returns the function that ends it. */
   open(): (end: { isRefused: boolean }) => void {
     const request = { sentAt: performance.now() };
     this.#open.push(request);
+    this.#dueAt = Infinity;
 
     return ({ isRefused }) => {
       const now = performance.now();

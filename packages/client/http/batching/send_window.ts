@@ -16,8 +16,11 @@ const MIN_LIMIT = 8;
 /** An answer within this time shows that the node's queues are short. */
 const PROMPT_MS = 500;
 
-/** By which share of its weight a request raises the limit. */
-const GROWTH = { prompt: 1, slow: 1 / 16 };
+/** By which share of its weight a request raises the limit, if it is slow after a refusal. */
+const CAUTIOUS_GROWTH = 1 / 16;
+
+/** Without a refusal for this long, a slow node may just be far away. */
+const CAUTION_MS = 30_000;
 
 /** The longest pause after a request that was refused as a whole. */
 const MAX_PAUSE_MS = 1_000;
@@ -44,6 +47,7 @@ interface Traffic {
   /** The oldest comes first. */
   readonly open: Set<OpenRequest>;
   pausedUntil: number;
+  refusedAt: number;
 }
 
 /** Limits the requests of one kind, for each node. */
@@ -99,6 +103,7 @@ export class SendWindow {
       weight: 0,
       open: new Set(),
       pausedUntil: 0,
+      refusedAt: -Infinity,
     }));
   }
 
@@ -128,7 +133,8 @@ export class SendWindow {
     const now = performance.now();
 
     if (refusal === undefined) {
-      const growth = now - request.sentAt < PROMPT_MS ? GROWTH.prompt : GROWTH.slow;
+      const isQueued = now - request.sentAt >= PROMPT_MS && now - traffic.refusedAt < CAUTION_MS;
+      const growth = isQueued ? CAUTIOUS_GROWTH : 1;
       if (2 * traffic.weight >= traffic.limit) {
         traffic.limit = Math.min(traffic.limit + growth * request.weight, maxWeight);
       }
@@ -138,6 +144,7 @@ export class SendWindow {
       traffic.limit = Math.max(accepted * DECREASE_FACTOR, MIN_LIMIT);
       const pauseMs = Math.min(refusal.retryAfterMs ?? MAX_PAUSE_MS, MAX_PAUSE_MS);
       traffic.pausedUntil = refusal.share === 1 ? now + pauseMs : 0;
+      traffic.refusedAt = now;
     }
 
     traffic.weight -= request.weight;

@@ -10,6 +10,7 @@ import {
   FakeCluster,
   type Fault,
   hang,
+  NO_QUORUM,
   refusal,
   refuse,
   settle,
@@ -230,6 +231,52 @@ describe("A client under load", () => {
 
     const call = () => client.put(`k${keyCount++}`, 1, { timeoutMs: 600 });
     const outcomes = await run(Promise.all(await offer(call, 50, 4_000)));
+
+    expect(successesOf(outcomes)).to.have.length(outcomes.length);
+  });
+
+  it("fails no urgent call because it waits behind patient ones", async () => {
+    setFaults(delay(300));
+    const client = await connect();
+
+    const call = async () => {
+      void record(CALLS.puts(client));
+      await sleep(20);
+      await client.put(`k${keyCount++}`, 1, { timeoutMs: 400 });
+    };
+    const outcomes = await run(Promise.all(await offer(call, 25, 4_000)));
+
+    expect(successesOf(outcomes)).to.have.length(outcomes.length);
+  });
+
+  it("sheds no load that slow nodes accept", async () => {
+    const client = await connect();
+    setFaults(delay(600));
+
+    const outcomes = await run(Promise.all(await offer(() => CALLS.puts(client), 500, 10_000)));
+
+    expect(successesOf(outcomes)).to.have.length(outcomes.length);
+  });
+
+  it("outlasts a short lack of a quorum, with more calls than the budget pays for", async () => {
+    const client = await connect({ autoBatch: false });
+    const endsAt = performance.now() + 150;
+    setFaults((serve) => serve(() => (performance.now() < endsAt ? NO_QUORUM : undefined)));
+
+    await run(Promise.all(Array.from({ length: 100 }, () => CALLS.puts(client))));
+
+    expect(cluster.applied).to.have.length(101);
+  });
+
+  it("does not take a stray refusal for an overload", async () => {
+    const client = await connect();
+    let sendCount = 0;
+    setFaults((serve) => serve(() => (sendCount++ === 0 ? OVERLOADED : undefined)));
+    await run(CALLS.puts(client));
+    setFaults(delay(300));
+
+    const call = () => client.put(`k${keyCount++}`, 1, { timeoutMs: 600 });
+    const outcomes = await run(Promise.all(await offer(call, 25, 4_000)));
 
     expect(successesOf(outcomes)).to.have.length(outcomes.length);
   });

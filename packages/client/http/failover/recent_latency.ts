@@ -1,13 +1,14 @@
 // What a client knows of the load on its cluster.
 //
 // One slow answer shows little, because it may be due to its key. The latency of the nodes is
-// therefore that of the fastest recent answer, unless a node has said that it is overloaded.
+// therefore that of the fastest recent answer, unless the nodes keep refusing calls.
 import { performance } from "@dnd/async";
 import type { TimeLimit } from "../time_limit.ts";
 
 const SAMPLE_COUNT = 4;
 
-/** For how long after a refusal the cluster counts as overloaded. */
+/** The cluster counts as overloaded after this many refusals within this time. */
+const OVERLOAD_REFUSALS = 3;
 const OVERLOAD_MEMORY_MS = 10_000;
 
 /** A call is sent only if it has this many times as long left as recent ones have taken. */
@@ -20,11 +21,12 @@ const MAX_REMAINING_SHARE = 0.7;
 /** Times are by the monotonic clock. */
 export class RecentLatency {
   answeredAt: number = -Infinity;
-  #refusedAt = -Infinity;
+  #refusalTimes: number[] = [];
   #samplesMs: number[] = [];
 
   get isOverloaded(): boolean {
-    return performance.now() - this.#refusedAt < OVERLOAD_MEMORY_MS;
+    const since = this.#refusalTimes.at(-OVERLOAD_REFUSALS) ?? -Infinity;
+    return performance.now() - since < OVERLOAD_MEMORY_MS;
   }
 
   /** Before the first answer, it assumes a busy cluster. */
@@ -39,7 +41,7 @@ export class RecentLatency {
   }
 
   recordRefusal(): void {
-    this.#refusedAt = performance.now();
+    this.#refusalTimes = [...this.#refusalTimes.slice(1 - OVERLOAD_REFUSALS), performance.now()];
   }
 
   /**
