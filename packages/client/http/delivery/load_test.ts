@@ -258,14 +258,20 @@ describe("A client under load", () => {
     expect(successesOf(outcomes)).to.have.length(outcomes.length);
   });
 
-  it("outlasts a short lack of a quorum, with more calls than the budget pays for", async () => {
-    const client = await connect({ autoBatch: false });
-    const endsAt = performance.now() + 150;
-    setFaults((serve) => serve(() => (performance.now() < endsAt ? NO_QUORUM : undefined)));
+  it("fails calls without a quorum quickly, and so holds up no others", async () => {
+    const client = await connect();
+    setFaults((serve) => serve(({ key }) => (key.startsWith("lost") ? NO_QUORUM : undefined)));
 
-    await run(Promise.all(Array.from({ length: 100 }, () => CALLS.puts(client))));
+    const outcomes: Promise<Outcome>[] = [];
+    const call = () => {
+      outcomes.push(record(client.put(`lost${keyCount++}`, 1)));
+      return CALLS.puts(client);
+    };
+    const others = await run(Promise.all(await offer(call, 100, 4_000)));
 
-    expect(cluster.applied).to.have.length(101);
+    expect(successesOf(others)).to.have.length(others.length);
+    const lost = await run(Promise.all(outcomes));
+    expect(Math.max(...lost.map((at) => at.endedAt - at.startedAt))).to.be.below(1_000);
   });
 
   it("does not take a stray refusal for an overload", async () => {

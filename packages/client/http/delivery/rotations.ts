@@ -41,7 +41,7 @@ export class Rotations {
     const error = (overload ?? errors.at(-1)) as DndError;
     this.failures = [];
     this.#previousError = error;
-    this.#failedCount += overload === undefined && failed.length > 0 ? 1 : 0;
+    this.#failedCount += overload === undefined ? 1 : 0;
     this.#backoff ??= new Backoff(limit.overloadTimeoutMs ?? limit.remainingMs);
 
     const mayRetry = this.#failedCount < MAX_FAILED_ROTATIONS;
