@@ -8,7 +8,7 @@
 // that it has not fallen below the target for a whole interval. It has two effects:
 //
 //   - A client whose own delay stands is refused, before its next request costs the node anything.
-//   - While any client's delay stands, a request that has to compete with others waits only briefly.
+//   - While any client's delay stands, a request that competes with others waits only briefly.
 import { offAbort, onAbort, performance } from "@dnd/async";
 import { type ClientId, REJECTIONS } from "./client_request.ts";
 
