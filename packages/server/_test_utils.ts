@@ -47,7 +47,6 @@ export function generateKeys(count: number): string[] {
 
 /** Concurrency limits without a backlog, for tests of admission control alone. */
 export const IDLE_LIMITS: ConstructorParameters<typeof Admission>[0] = {
-  setPaused() {},
   isOverloadedBy: () => false,
   queuedCount: 0,
 };

@@ -43,18 +43,12 @@ export const LARGE_REQUEST_BYTES: number = 256 * 1024;
 /** After this long, no more requests are started until the event loop has polled for I/O. */
 const TIME_SLICE_MS = 10;
 
-/** How long requests may be held back so that pending connections are accepted. */
-const ACCEPT_PAUSE_MS = 500;
-
-/** How long they then run, even if connections keep arriving. */
-const MIN_RUN_MS = 100;
-
 /** Returns the class of an operation that carries this many bytes. */
 export function classOf(kind: OperationKind, { r, w }: BatchOptions, bytes = 0): RequestClass {
   return { kind, level: kind === "read" ? r : w, bytes };
 }
 
-type Limits = Pick<ConcurrencyLimits, "isOverloadedBy" | "queuedCount" | "setPaused">;
+type Limits = Pick<ConcurrencyLimits, "isOverloadedBy" | "queuedCount">;
 
 /** Decides when each request starts, or that it is rejected. */
 export class Admission {
@@ -66,9 +60,6 @@ export class Admission {
   /** The queues take turns in waiting for a time slice, or a busy one would use them all. */
   readonly #turn = new Semaphore(1);
   #sliceStartedAt: number | undefined;
-  #acceptPause: Promise<void> | undefined;
-  #hasJustAccepted = false;
-  #nextPauseAt = 0;
 
   constructor(limits: Limits, defaultLevel: ConsistencyLevel = "prefer-quorum") {
     this.#defaultLevel = defaultLevel;
@@ -131,40 +122,15 @@ export class Admission {
     }
   }
 
-  /**
-   * Call this for each new connection. Node.js accepts only one per event-loop iteration, so under
-   * load the others would wait in the kernel for seconds, including those of health checks. While
-   * connections keep arriving, requests are therefore held back, which keeps the iterations short.
-   */
-  connectionAccepted(): void {
-    this.#hasJustAccepted = true;
-    if (performance.now() >= this.#nextPauseAt) {
-      this.#acceptPause ??= this.#pauseWhileAccepting();
-    }
-  }
-
-  async #pauseWhileAccepting(): Promise<void> {
-    const endsAt = performance.now() + ACCEPT_PAUSE_MS;
-    this.#limits.setPaused(true);
-    await nextIteration();
-    while (this.#hasJustAccepted && performance.now() < endsAt) {
-      this.#hasJustAccepted = false;
-      await nextIteration();
-    }
-    this.#nextPauseAt = this.#hasJustAccepted ? performance.now() + MIN_RUN_MS : 0;
-    this.#acceptPause = undefined;
-    this.#limits.setPaused(false);
-  }
-
   async #awaitTimeSlice(): Promise<void> {
     while (this.#isLoopBusy) {
-      await (this.#acceptPause ?? nextIteration());
+      await nextIteration();
     }
   }
 
   get #isLoopBusy(): boolean {
     const sliceMs = performance.now() - (this.#sliceStartedAt ?? Infinity);
-    return sliceMs > TIME_SLICE_MS || this.#acceptPause !== undefined;
+    return sliceMs > TIME_SLICE_MS;
   }
 
   /** A time slice ends with the event-loop iteration. */

@@ -5,7 +5,6 @@ import { ClientRequest, REJECTIONS } from "./client_request.ts";
 
 const IDLE_LIMITS: ConstructorParameters<typeof Admission>[0] = {
   queuedCount: 0,
-  setPaused() {},
   isOverloadedBy: () => false,
 };
 
@@ -138,19 +137,6 @@ describe("Admission", () => {
     expect(results).to.deep.equal(["done", "done", "done", "done"]);
     expect(admission.queuedCount).to.be.above(0);
     await Promise.all(backlog);
-  });
-
-  it("starts requests although connections never stop arriving", async () => {
-    const { submit, admission } = createAdmission();
-    const accepting = setInterval(() => {
-      admission.connectionAccepted();
-      blockEventLoop(2);
-    }, 1);
-    admission.connectionAccepted();
-
-    const result = await submit(finishAtOnce, READ).finally(() => clearInterval(accepting));
-
-    expect(result).to.equal("done");
   });
 
   for (const stuck of ["list", "import", "delete", "export", "cluster"] as const) {

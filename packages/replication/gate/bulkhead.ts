@@ -64,20 +64,24 @@ export interface Share {
 interface Charge {
   budget: FairQueue;
   startedAt: number;
-  /** How many operations the budget had then. */
-  runningCount: number;
 }
 
 export class Bulkhead {
   readonly #main = new FairQueue(BULKHEAD_BYTES);
-  readonly #limit = new RunningLimit(this.#main);
   readonly #blocked = new FairQueue(BULKHEAD_BYTES);
+  readonly #limits: Map<FairQueue, RunningLimit>;
   readonly #running = new InFlightMap<Share, Charge>();
   readonly #allowance: Semaphore;
   #checkTimer: NodeJS.Timeout | undefined;
 
   /** @param allowance has `BLOCKED_INPUT_BYTES`, and is shared by the bulkheads of a node */
-  constructor(allowance: Semaphore) {
+  constructor(allowance: Semaphore, initialLimit?: number) {
+    // Limit the blocked operations too. An overload makes peers seem unresponsive, and would
+    // otherwise lift the limit just when it is needed.
+    this.#limits = new Map([
+      [this.#main, new RunningLimit(this.#main, initialLimit)],
+      [this.#blocked, new RunningLimit(this.#blocked)],
+    ]);
     this.#allowance = allowance;
   }
 
@@ -88,10 +92,6 @@ export class Bulkhead {
   /** Whether a client's delay stands in the queue of the operations that are not blocked. */
   isOverloadedBy(clientId: ClientId | undefined): boolean {
     return this.#main.isOverloadedBy(clientId);
-  }
-
-  setPaused(isPaused: boolean): void {
-    this.#main.setPaused(isPaused);
   }
 
   /** Takes a share of the first budget if that needs no wait. The caller must then release it. */
@@ -147,9 +147,8 @@ export class Bulkhead {
     this.#running.delete(share);
     if (charge.budget === this.#blocked) {
       this.#allowance.release(share.claim.inputBytes);
-    } else {
-      this.#limit.recordEnd(performance.now() - charge.startedAt, charge.runningCount);
     }
+    this.#limits.get(charge.budget)?.recordEnd(performance.now() - charge.startedAt);
     charge.budget.release(share.bytes);
   }
 
@@ -168,18 +167,14 @@ export class Bulkhead {
   }
 
   #charge(share: Share, budget: FairQueue): void {
-    this.#running.set(share, {
-      budget,
-      startedAt: performance.now(),
-      runningCount: budget.runningCount,
-    });
+    this.#running.set(share, { budget, startedAt: performance.now() });
   }
 
   async #waitFor(budget: FairQueue, { bytes, claim }: Share): Promise<void> {
     if (budget === this.#main) {
       this.#checkTimer ??= setInterval(() => this.#moveBlockedShares(), CHECK_INTERVAL_MS).unref();
-      this.#limit.recordWait();
     }
+    this.#limits.get(budget)?.recordWait();
 
     try {
       await budget.acquire(claim.request, bytes, claim.signal);

@@ -32,11 +32,12 @@ interface Pausable {
 }
 
 describe("Bulkhead", () => {
-  it("limits the blocked operations too, and lets the others pass them", async () => {
+  /** Resolves to how many of a hundred blocked operations start, once another has passed them. */
+  async function countBlocked(bytes: number): Promise<number> {
     const bulkhead = new Bulkhead(new Semaphore(BLOCKED_INPUT_BYTES));
     const shareOf = (isBlocked: boolean) => ({
       bulkhead,
-      bytes: BULKHEAD_BYTES / 4,
+      bytes,
       claim: {
         request: new ClientRequest(),
         signal: new AbortController().signal,
@@ -50,8 +51,15 @@ describe("Bulkhead", () => {
     }
 
     await withTimeout(bulkhead.acquire(shareOf(false)), { timeoutMs: 60_000 });
+    return startedCount;
+  }
 
-    expect(startedCount).to.equal(4);
+  it("limits the memory of the blocked operations too, and lets the others pass them", async () => {
+    expect(await countBlocked(BULKHEAD_BYTES / 4)).to.equal(4);
+  });
+
+  it("limits their number until it has seen that the CPU is idle", async () => {
+    expect(await countBlocked(1)).to.be.at.most(64);
   });
 });
 

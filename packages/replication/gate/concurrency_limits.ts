@@ -77,18 +77,27 @@ export interface RoundSize {
 /** A read takes the share of at most this many keys, until it knows the sizes of its values. */
 const MAX_COUNTED_KEYS = 32;
 
-function bulkheadsByLevel(allowance: Semaphore): Record<"one" | "quorum" | "all", Bulkhead> {
+/**
+ * A new node starts this many reads at once. Those of one large value then share its transfer, and
+ * unlike a write, a read that times out leaves no doubt.
+ */
+const INITIAL_READS = BULKHEAD_BYTES / REQUEST_BYTES;
+
+function bulkheadsByLevel(
+  allowance: Semaphore,
+  initialLimit?: number,
+): Record<"one" | "quorum" | "all", Bulkhead> {
   return {
-    one: new Bulkhead(allowance),
-    quorum: new Bulkhead(allowance),
-    all: new Bulkhead(allowance),
+    one: new Bulkhead(allowance, initialLimit),
+    quorum: new Bulkhead(allowance, initialLimit),
+    all: new Bulkhead(allowance, initialLimit),
   };
 }
 
 /** The bulkheads of one coordinator. */
 export class ConcurrencyLimits {
   readonly #allowance = new Semaphore(BLOCKED_INPUT_BYTES);
-  readonly #reads = bulkheadsByLevel(this.#allowance);
+  readonly #reads = bulkheadsByLevel(this.#allowance, INITIAL_READS);
   readonly #largeReads = new Bulkhead(this.#allowance);
   readonly #smallWrites = bulkheadsByLevel(this.#allowance);
   readonly #largeWrites = new Bulkhead(this.#allowance);
@@ -109,11 +118,6 @@ export class ConcurrencyLimits {
   /** Whether a client's delay stands in the queue that its operation would join. */
   isOverloadedBy(clientId: ClientId | undefined, operation: OperationClass): boolean {
     return this.#bulkheadOf(operation).isOverloadedBy(clientId);
-  }
-
-  /** While they are paused, no operation gets a share. */
-  setPaused(isPaused: boolean): void {
-    this.#all.forEach((bulkhead) => bulkhead.setPaused(isPaused));
   }
 
   /** Returns the share that a read or an unconditional write has to acquire. */

@@ -7,13 +7,19 @@
 // Jacobson, "Controlling Queue Delay", 2012), overload is therefore a delay that *stands*, meaning
 // that it has not fallen below the target for a whole interval. It has two effects:
 //
-//   - A client whose own delay stands is refused, before its next request costs the node anything.
-//   - While any client's delay stands, a request that competes with others waits only briefly.
+//   - A *heavy* client whose own delay stands is refused, before its next request costs anything.
+//   - While any client's delay stands, a heavy client's request waits only briefly.
+//
+// A client is heavy if it has at least the average number of waiting requests. The delay of a light
+// one can stand too, but the others are its cause.
 import { offAbort, onAbort, performance } from "@dnd/async";
 import { type ClientId, REJECTIONS } from "./client_request.ts";
 
 const TARGET_DELAY_MS = 100;
 const INTERVAL_MS = 500;
+
+/** A delay is seen only when a request ends, which is rare on a very slow node. */
+const STANDING_MEMORY_MS = 1_000;
 
 /** What a queue needs to know of a request. */
 export interface Applicant {
@@ -59,7 +65,6 @@ export class FairQueue {
   /** When a client's delay was last seen to stand. */
   #standingAt = -Infinity;
   #maxRunning = Infinity;
-  #isPaused = false;
   #runningCount = 0;
   #waitingCount = 0;
   #usedWeight = 0;
@@ -87,15 +92,14 @@ export class FairQueue {
     this.#startWaiters();
   }
 
-  /** While it is paused, no request starts. */
-  setPaused(isPaused: boolean): void {
-    this.#isPaused = isPaused;
-    this.#startWaiters();
+  /** Whether a client is heavy, and its delay stands. */
+  isOverloadedBy(clientId: ClientId | undefined): boolean {
+    const backlog = this.#backlogs.get(clientId);
+    return backlog?.isStanding(performance.now()) === true && this.#isHeavy(backlog.waiters.size);
   }
 
-  /** Whether a client's delay stands. */
-  isOverloadedBy(clientId: ClientId | undefined): boolean {
-    return this.#backlogs.get(clientId)?.isStanding(performance.now()) === true;
+  #isHeavy(ownCount: number): boolean {
+    return ownCount >= Math.floor(this.#waitingCount / this.#backlogs.size);
   }
 
   /** Takes a part of the capacity if that needs no wait. The caller must then release it. */
@@ -120,7 +124,9 @@ export class FairQueue {
       const queuedAt = performance.now();
       // A client alone keeps its full wait, so that a single large batch is not refused in part.
       const hasOthers = this.#backlogs.size > Number(this.#backlogs.has(clientId));
-      const isStanding = hasOthers && queuedAt - this.#standingAt < INTERVAL_MS;
+      const ownCount = 1 + (this.#backlogs.get(clientId)?.waiters.size ?? 0);
+      const hasStood = queuedAt - this.#standingAt < STANDING_MEMORY_MS;
+      const isStanding = hasOthers && hasStood && this.#isHeavy(ownCount);
       const startBy = applicant.joinQueue({ isStanding });
       const { waiters } = this.#backlogs.getOrInsertComputed(clientId, () => new Backlog());
 
@@ -202,6 +208,6 @@ export class FairQueue {
 
   #hasRoomFor(weight: number): boolean {
     const fits = this.#usedWeight === 0 || this.#usedWeight + weight <= this.#capacity;
-    return fits && !this.#isPaused && this.#runningCount < this.#maxRunning;
+    return fits && this.#runningCount < this.#maxRunning;
   }
 }

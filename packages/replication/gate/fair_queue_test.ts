@@ -65,6 +65,19 @@ describe("FairQueue", () => {
     expect(queue.isOverloadedBy("heavy")).to.equal(false);
   });
 
+  it("refuses no light client for the delay that a heavy one causes", async () => {
+    submit("heavy", { count: 20 });
+    submit("light", { count: 2 });
+    await serve(1, 600);
+    submit("light");
+
+    expect(["heavy", "light"].map((id) => queue.isOverloadedBy(id))).to.deep.equal([true, false]);
+    await serve(5, 600);
+    expect(events.filter((event) => event.startsWith("light"))).to.have.members(
+      Array(3).fill("light"),
+    );
+  });
+
   it("is not overloaded by a client that always has a request waiting briefly", async () => {
     submit("steady");
     for (let count = 0; count < 100; count++) {
@@ -75,7 +88,7 @@ describe("FairQueue", () => {
   });
 
   it("gives the requests that join a standing delay one second, unless they cannot retry", async () => {
-    submit("early", { count: 3 });
+    submit("early", { count: 2 });
     await serve(1, 600);
     submit("late", { count: 2 });
     submit("redis", { hasBackpressure: true });
@@ -109,16 +122,5 @@ describe("FairQueue", () => {
     queue.release();
 
     expect(queue.tryAcquire()).to.equal(false);
-  });
-
-  it("starts nothing while it is paused", async () => {
-    submit("client");
-    queue.setPaused(true);
-    await serve(1, 1);
-    expect(events).to.deep.equal([]);
-
-    queue.setPaused(false);
-    await time.clock.tickAsync(0);
-    expect(events).to.deep.equal(["client"]);
   });
 });

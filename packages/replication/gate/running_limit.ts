@@ -7,8 +7,9 @@
 // Latency alone would mislead it. Operations that wait for distant replicas or a slow disk take
 // long however few there are, and only many at once achieve a good rate. So the limit falls only
 // while the event loop is late, and it rises whenever requests wait although the loop is not.
-// The loop can also be late because of other work. So if operations are slow even at the lowest
-// limit, the target rises above that *base latency*.
+// The loop can also be late because of other work. So if even the fastest recent operation was slow,
+// the target rises above that *base latency*. An average would not do: it includes the delay that
+// the other bulkheads and nodes cause, and their limits would drive each other up.
 import { performance, setTimeout } from "@dnd/async";
 import type { FairQueue } from "./fair_queue.ts";
 
@@ -16,8 +17,8 @@ const TARGET_LATENCY_MS = 300;
 
 const TARGET_PER_BASE_LATENCY = 1.5;
 
-/** The base latency is forgotten this slowly. The limit then falls, and measures it again. */
-const BASE_MEMORY_MS = 60_000;
+/** The base latency is the least of this period and the previous one. */
+const BASE_PERIOD_MS = 10_000;
 
 /** Fewer operations would hardly share their messages and commits. */
 const MIN_LIMIT = 16;
@@ -32,15 +33,17 @@ const SMOOTHING = 0.25;
 
 const GROWTH_PER_PROBE = 1.5;
 
-/** Sets the limit of a queue. It starts low, because code that is not compiled yet is slow. */
+/** Sets the limit of a queue. */
 export class RunningLimit {
   readonly #queue: FairQueue;
-  #limit = 2 * MIN_LIMIT;
-  #base = { latencyMs: 0, measuredAt: 0 };
+  #limit: number;
+  #base = { previousMs: 0, currentMs: 0, endsAt: 0 };
   #lagMs = 0;
   #isProbing = false;
 
-  constructor(queue: FairQueue) {
+  /** @param initialLimit low by default, because code that is not compiled yet is slow */
+  constructor(queue: FairQueue, initialLimit: number = 2 * MIN_LIMIT) {
+    this.#limit = initialLimit;
     this.#queue = queue;
     queue.setMaxRunning(this.#limit);
   }
@@ -50,19 +53,16 @@ export class RunningLimit {
     this.#probe();
   }
 
-  /**
-   * Call this before the operation releases its share.
-   *
-   * @param runningCount how many were running when it started
-   */
-  recordEnd(latencyMs: number, runningCount: number): void {
+  /** Call this before the operation releases its share. */
+  recordEnd(latencyMs: number): void {
     const now = performance.now();
-    let baseMs = this.#base.latencyMs * Math.exp((this.#base.measuredAt - now) / BASE_MEMORY_MS);
-    if (runningCount <= MIN_LIMIT && this.#queue.runningCount <= 2 * MIN_LIMIT) {
-      baseMs += SMOOTHING * (latencyMs - baseMs);
-      this.#base = { latencyMs: baseMs, measuredAt: now };
+    if (now >= this.#base.endsAt) {
+      const previousMs = this.#base.currentMs;
+      this.#base = { previousMs, currentMs: latencyMs, endsAt: now + BASE_PERIOD_MS };
     }
+    this.#base.currentMs = Math.min(this.#base.currentMs, latencyMs);
 
+    const baseMs = Math.min(this.#base.previousMs, this.#base.currentMs);
     const targetMs = Math.max(TARGET_LATENCY_MS, TARGET_PER_BASE_LATENCY * baseMs);
     const step = Math.max(1 - latencyMs / targetMs, -1);
     if (step >= 0) {

@@ -13,21 +13,22 @@ describe("RunningLimit", () => {
   /**
    * Keeps a queue full for 20 s, and returns how many operations run at the end.
    *
-   * @param latencyOf how long an operation takes, given how many are running
+   * @param latencyOf how long an operation takes, given how many are running and have started
    */
   async function settle(
-    latencyOf: (runningCount: number) => number,
+    latencyOf: (runningCount: number, index: number) => number,
     { isSaturated }: { isSaturated: boolean },
   ): Promise<number> {
     const queue = new FairQueue(1_000);
     const limit = new RunningLimit(queue);
-    let running: { startedAt: number; count: number }[] = [];
+    let running: { startedAt: number; index: number }[] = [];
+    let startedCount = 0;
 
     for (let elapsedMs = 0; elapsedMs < 20_000; elapsedMs += STEP_MS) {
       while (queue.waitingCount < 1_000) {
         void queue
           .acquire(new ClientRequest())
-          .then(() => running.push({ startedAt: performance.now(), count: queue.runningCount }));
+          .then(() => running.push({ startedAt: performance.now(), index: startedCount++ }));
       }
       limit.recordWait();
       if (isSaturated) {
@@ -36,11 +37,12 @@ describe("RunningLimit", () => {
       }
       await time.clock.tickAsync(isSaturated ? 0 : STEP_MS);
 
-      const endsBefore = performance.now() - latencyOf(running.length);
-      const ended = running.filter(({ startedAt }) => startedAt <= endsBefore);
-      running = running.slice(ended.length);
-      for (const { startedAt, count } of ended) {
-        limit.recordEnd(performance.now() - startedAt, count);
+      const { ended = [], open = [] } = Object.groupBy(running, ({ startedAt, index }) =>
+        performance.now() - startedAt >= latencyOf(running.length, index) ? "ended" : "open",
+      );
+      running = open;
+      for (const { startedAt } of ended) {
+        limit.recordEnd(performance.now() - startedAt);
         queue.release();
       }
     }
@@ -54,6 +56,12 @@ describe("RunningLimit", () => {
 
   it("runs a few however slow the CPU is", async () => {
     expect(await settle((count) => count * 100, { isSaturated: true })).to.be.within(16, 32);
+  });
+
+  it("does not rise because other work makes most operations slow", async () => {
+    const latencyOf = (count: number, index: number) => (index % 10 === 0 ? 100 : 1_000 + count);
+
+    expect(await settle(latencyOf, { isSaturated: true })).to.be.within(16, 40);
   });
 
   it("hardly limits slow operations if the loop is late for another reason", async () => {

@@ -96,7 +96,6 @@ export class HttpApi {
     const server = new HttpServer(this.handler, {
       tls: this.#credentials.tls,
       getNodeId: () => this.#context?.core.id,
-      onConnection: () => this.#context?.limits.admission.connectionAccepted(),
       onRefusal: (error) => this.#context?.core.failures.recordIfRefusal(error),
       onError: (error) => this.#context?.core.failures.report("accepting a connection", error),
     });

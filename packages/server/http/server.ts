@@ -1,21 +1,12 @@
 import http, { type RequestListener } from "node:http";
 import https from "node:https";
-import net from "node:net";
-import process from "node:process";
 import type { Duplex } from "node:stream";
 import type { SecureContextOptions } from "node:tls";
 import { DndError, invalidArgument } from "@dnd/api";
-import {
-  clearTimeout,
-  InFlightMap,
-  nextIteration,
-  nextPoll,
-  performance,
-  setTimeout,
-  sleepInBackground,
-} from "@dnd/async";
+import { clearTimeout, InFlightMap, nextPoll, setTimeout, sleepInBackground } from "@dnd/async";
 import {
   CLIENT_DRAIN_TIMEOUT_MS,
+  type ClientPort,
   DRAIN_TIMEOUT_MS,
   listen,
   rejectConnection,
@@ -49,7 +40,6 @@ export interface HttpServerOptions {
   tls?: SecureContextOptions;
   /** Supplies the `Dnd-Node` header for malformed requests, once the node has started. */
   getNodeId: () => string | undefined;
-  onConnection: () => void;
   /** Called if a connection cannot be accepted. */
   onError: (error: Error) => void;
   /** Called for a connection or a request that is refused before it reaches the listener. */
@@ -68,20 +58,18 @@ export class HttpServer {
   /** Those of them whose first request is still expected. */
   readonly #newSockets = new WeakSet<Duplex>();
   readonly #getNodeId: () => string | undefined;
-  #acceptedCount = 0;
+  #port: ClientPort | undefined;
   #isClosing = false;
 
   constructor(listener: RequestListener, options: HttpServerOptions) {
-    const { tls, getNodeId, onConnection, onError, onRefusal } = options;
+    const { tls, getNodeId, onError, onRefusal } = options;
     this.#server = createServer(tls);
     this.#getNodeId = getNodeId;
 
     this.#server.timeout = STALL_TIMEOUT_MS;
     this.#server.on("connection", (socket: Duplex) => {
-      this.#acceptedCount++;
       this.#sockets.add(socket);
       socket.on("close", () => this.#sockets.delete(socket));
-      onConnection();
     });
     this.#server.once("listening", () => this.#server.on("error", onError));
     this.#server.on("drop", () => {
@@ -138,8 +126,9 @@ export class HttpServer {
   }
 
   /** Binds the port and returns the bound `host:port`. */
-  listen(port: number, host: string): Promise<string> {
-    return listen(this.#server, { port, host });
+  async listen(port: number, host: string): Promise<string> {
+    this.#port = await listen(this.#server, { port, host });
+    return this.#port.address;
   }
 
   /** Replaces the certificates for new connections. */
@@ -162,12 +151,8 @@ export class HttpServer {
       }
     }, CLIENT_DRAIN_TIMEOUT_MS);
     const drainTimer = setTimeout(() => this.#destroyConnections(), DRAIN_TIMEOUT_MS);
-    await this.#acceptQueuedConnections(performance.now() + CLIENT_DRAIN_TIMEOUT_MS / 3);
 
-    // Bypass `http.Server.close()`, which would drop idle keep-alive connections without a word.
-    // On Bun, only that method releases the port.
-    const base: net.Server = "bun" in process.versions ? this.#server : net.Server.prototype;
-    const closed = new Promise((resolve) => base.close.call(this.#server, resolve));
+    const closed = this.#port?.close();
     this.#isClosing = true;
     this.#httpSockets.forEach((socket) => this.#closeIfShuttingDown(socket));
 
@@ -187,20 +172,6 @@ export class HttpServer {
   #destroyConnections(): void {
     this.#server.closeAllConnections();
     this.#sockets.forEach((socket) => socket.destroy());
-  }
-
-  /**
-   * Closing the port resets the connections that the kernel has queued, whose clients may have sent
-   * a request already. Node.js accepts one of them per event-loop iteration.
-   */
-  async #acceptQueuedConnections(deadline: number): Promise<void> {
-    await nextIteration();
-
-    let acceptedBefore: number;
-    do {
-      acceptedBefore = this.#acceptedCount;
-      await nextIteration();
-    } while (this.#acceptedCount > acceptedBefore && performance.now() < deadline);
   }
 
   /**

@@ -61,7 +61,7 @@ describe("HttpServer.close", () => {
         handled.push(url);
         requests.emit("request", response);
       },
-      { getNodeId: () => undefined, onConnection() {}, onError() {} },
+      { getNodeId: () => undefined, onError() {} },
     );
     port = Number((await server.listen(0, "127.0.0.1")).split(":")[1]);
   });

@@ -1,10 +1,13 @@
 // What all ports for clients have in common, whichever protocol they serve.
-import type { AddressInfo, Server, Socket } from "node:net";
+import { once } from "node:events";
+import { type AddressInfo, Server, type Socket } from "node:net";
+import process from "node:process";
 import type { Duplex } from "node:stream";
 import { DEADLINE_GRACE_MS, DEFAULT_TIMEOUT_MS, DndError } from "@dnd/api";
 import { setTimeout } from "@dnd/async";
 import { formatHostPort } from "@dnd/gossip";
 import { bindError } from "../addresses.ts";
+import { type Listener, listenOnThread, type ListenOptions } from "./accept_thread.ts";
 
 const MAX_CONNECTIONS = 16_384;
 
@@ -34,23 +37,45 @@ const LINGER_MS = 1_000;
 /** How many connections the kernel queues. Node's default of 511 overflows in ordinary bursts. */
 const ACCEPT_BACKLOG = 4_096;
 
+/** Elsewhere, an iteration accepts many connections, and a socket cannot change its thread. */
+const NEEDS_ACCEPT_THREAD =
+  process.platform !== "win32" && !("bun" in process.versions || "deno" in process.versions);
+
+export interface ClientPort extends Pick<Listener, "close"> {
+  /** The bound `host:port`. */
+  readonly address: string;
+}
+
 /**
- * Binds a port and returns the bound `host:port`.
+ * Binds a port, whose connections the server gets.
  *
  * @throws {DndError} with the system's error code, such as `EADDRINUSE`
  */
 export async function listen(
   server: Server,
   { port, host }: { port: number; host: string },
-): Promise<string> {
+): Promise<ClientPort> {
   server.maxConnections = MAX_CONNECTIONS;
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", (error) => reject(bindError(error, port, host)));
-    server.listen({ port, host, exclusive: true, backlog: ACCEPT_BACKLOG }, resolve);
-  });
+  const options = { port, host, backlog: ACCEPT_BACKLOG, drainMs: CLIENT_DRAIN_TIMEOUT_MS / 3 };
+  try {
+    const { address, close } = await (NEEDS_ACCEPT_THREAD ? listenOnThread : listenHere)(
+      server,
+      options,
+    );
+    return { address: formatHostPort(address.address, address.port), close };
+  } catch (error) {
+    throw bindError(error as Error, port, host);
+  }
+}
 
-  const bound = server.address() as AddressInfo;
-  return formatHostPort(bound.address, bound.port);
+async function listenHere(server: Server, options: ListenOptions): Promise<Listener> {
+  await once(server.listen({ ...options, exclusive: true }), "listening");
+
+  // Bypass `http.Server.close()`, which would drop idle keep-alive connections without a word.
+  // On Bun, only that method releases the port.
+  const base = "bun" in process.versions ? server : Server.prototype;
+  const close = () => new Promise<void>((resolve) => base.close.call(server, () => resolve()));
+  return { address: server.address() as AddressInfo, close };
 }
 
 /** Sends a serialized response and closes the connection, even if the client does not. */

@@ -1,7 +1,6 @@
-import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { readFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
-import type { Server, Socket } from "node:net";
+import { Server } from "node:net";
 import { join } from "node:path";
 import tls from "node:tls";
 import { expect } from "chai";
@@ -53,20 +52,20 @@ describe("Access to the Redis port", function () {
 
   it("drops a connection beyond its limit, and makes room by closing those without a token", async () => {
     await writeFile(file, "write write-token");
-    const { connect } = await start({ tokenFile: file });
-    let server: Server | undefined;
-    const onAccept = (message: unknown) => {
-      server = (message as { socket: Socket & { server: Server } }).socket.server;
-    };
-    subscribe("net.server.socket", onAccept);
+    // Reaching the real limit would take more file descriptors than a test can count on.
+    const limits = new Set<number>();
+    Object.defineProperty(Server.prototype, "maxConnections", {
+      configurable: true,
+      get: () => (limits.size > 0 ? 2 : undefined),
+      set: (limit: number) => void limits.add(limit),
+    });
+    const { connect } = await start({ tokenFile: file }).finally(() =>
+      Reflect.deleteProperty(Server.prototype, "maxConnections"),
+    );
     const [member, stranger] = [connect(), connect()];
     await Promise.all([member.call("AUTH", "write-token"), stranger.call("PING")]);
-    unsubscribe("net.server.socket", onAccept);
 
-    // Reaching the real limit would take more file descriptors than a test can count on.
-    expect(server?.maxConnections).to.equal(16_384);
-    Object.assign(server ?? {}, { maxConnections: 2 });
-
+    expect([...limits]).to.deep.equal([16_384]);
     expect(await connect().call("AUTH", "write-token")).to.equal(undefined);
     expect(await stranger.read()).to.equal(undefined);
     expect(await member.call("PING")).to.equal("+PONG");

@@ -11,6 +11,7 @@ import { Connection, type Keyspace, Session } from "@dnd/resp";
 import { type Credentials, EXPIRY_CHECK_INTERVAL_MS } from "../access/credentials.ts";
 import {
   CLIENT_DRAIN_TIMEOUT_MS,
+  type ClientPort,
   DRAIN_TIMEOUT_MS,
   isStillSending,
   listen,
@@ -56,6 +57,8 @@ export class RedisServer {
   readonly #sockets = new Set<Socket>();
   readonly #clients = new Map<Socket, Client>();
   #running: { context: RedisContext; keyspace: Keyspace } | undefined;
+  #port: ClientPort | undefined;
+  #isClosing = false;
   #expiryTimer: NodeJS.Timeout | undefined;
 
   constructor(credentials: Credentials) {
@@ -65,7 +68,6 @@ export class RedisServer {
     this.#server.on("connection", (socket) => {
       this.#sockets.add(socket);
       socket.on("close", () => this.#sockets.delete(socket));
-      this.#running?.context.admission.connectionAccepted();
     });
     this.#server.on("drop", () => {
       this.#running?.context.core.failures.recordIfRefusal(TOO_MANY_CONNECTIONS);
@@ -96,7 +98,8 @@ export class RedisServer {
       return;
     }
 
-    this.address = await listen(this.#server, { port, host });
+    this.#port = await listen(this.#server, { port, host });
+    this.address = this.#port.address;
     this.#server.on("error", (error) => this.#reportAcceptError(error));
     if (this.#credentials.clientCa !== undefined) {
       this.#expiryTimer = setInterval(() => this.#enforceCredentials(), EXPIRY_CHECK_INTERVAL_MS);
@@ -126,11 +129,12 @@ export class RedisServer {
     }
 
     clearInterval(this.#expiryTimer);
-    if (!this.#server.listening) {
+    if (this.#port === undefined || this.#isClosing) {
       return;
     }
 
-    const closed = new Promise((resolve) => this.#server.close(resolve));
+    this.#isClosing = true;
+    const closed = this.#port.close();
     this.closeConnections();
 
     const destroySockets = () => {
@@ -159,7 +163,7 @@ export class RedisServer {
   }
 
   #accept(socket: Socket): void {
-    if (!this.#server.listening) {
+    if (this.#isClosing) {
       socket.destroy();
       return;
     }
