@@ -7,7 +7,7 @@ import type { QueueName } from "@dnd/replication";
  * which monitoring and long-running streams would distort.
  */
 export const OTHER_OPERATIONS = {
-  /** Its operations are admitted later, in runs (services/batch.ts). */
+  /** It is admitted like an operation on a key, and so are its later runs (services/batch.ts). */
   batch: { queue: undefined, isTraffic: true },
   /** It is admitted like an update of a single key. */
   transaction: { queue: undefined, isTraffic: true },

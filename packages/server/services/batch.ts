@@ -12,7 +12,7 @@ import {
   kindOf,
   type OperationKind,
 } from "@dnd/api";
-import { type Deadline, gathered, nextIteration, Semaphore } from "@dnd/async";
+import { type Deadline, gathered, nextIteration, Semaphore, setImmediate } from "@dnd/async";
 import {
   type Admission,
   checkOperation,
@@ -57,6 +57,8 @@ const MAX_GATHERED_BYTES = 1024;
 export interface ClientLimits extends ResponseLimits {
   /** Admits each set of runs like a request of its own. */
   admission: Admission;
+  /** Whether the batch has just been admitted, which covers the runs that are ready at once. */
+  isAdmitted?: boolean;
 }
 
 interface Options extends Pick<BatchOptions, "r" | "w"> {
@@ -175,6 +177,7 @@ class Batch {
   });
   readonly #response: BatchResponse;
   #decisiveRun: TimedRun | undefined;
+  #hasTurn: boolean;
 
   constructor(core: Core, options: Options, results: OperationResult[]) {
     this.#core = core;
@@ -183,6 +186,10 @@ class Batch {
     this.#deadline = options.request.createDeadline();
     this.#readDeadline = options.request.createDeadline();
     this.#response = new BatchResponse(this.#readDeadline, options.limits);
+    this.#hasTurn = options.limits?.isAdmitted === true;
+    if (this.#hasTurn) {
+      setImmediate(() => (this.#hasTurn = false));
+    }
   }
 
   /** Resolves to the slowest run of the key that has ended last. */
@@ -300,7 +307,7 @@ class Batch {
     const start = async () => this.#start(set, request, deadline);
 
     const { limits } = this.#options;
-    if (limits === undefined) {
+    if (limits === undefined || this.#hasTurn) {
       request.start({ hasWaited: false });
       return start();
     }

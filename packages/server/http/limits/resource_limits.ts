@@ -44,7 +44,7 @@ import { PROBLEM_CONTENT_TYPE, toProblem } from "../problem.ts";
 import type { RequestContext } from "../request_context.ts";
 import { keyFromPath, parseHead, type Route } from "../route.ts";
 import { Connections } from "./connections.ts";
-import { readBody, readLines } from "./request_body.ts";
+import { parseBody, readBody, readLines } from "./request_body.ts";
 
 /**
  * Up to this size, the lease of a small batch may use the budget's headroom. The client library
@@ -119,8 +119,9 @@ export class ResourceLimits {
     const { timeout: timeoutMs = DEFAULT_TIMEOUT_MS, attempt } = query;
 
     try {
-      // The body is read before admission, so that a slow client cannot hold up a queue.
-      const { body, bytes } = await readBody(route, ctx, lease, arrivedAt + timeoutMs);
+      // The body is read before admission, so that a slow client cannot hold up a queue. It is
+      // parsed afterwards, or a flood would leave no time for the requests that have started.
+      const bytes = await readBody(route, ctx, lease, arrivedAt + timeoutMs);
       const trace = new Trace(op ?? "", isKeyOperation(op) ? keyFromPath(ctx) : undefined);
       trace.recordValue(isKeyOperation(op) ? bytes.length : 0);
       ctx.state.trace = trace;
@@ -130,6 +131,7 @@ export class ResourceLimits {
       const lines = () => readLines(ctx, lease);
       const tryReserve = (extraBytes: number) => lease.tryResize(lease.bytes + extraBytes);
       const handle = async () => {
+        const body = parseBody(route, bytes, lease);
         const input = { query, headers: head.headers, body, bytes, lines, tryReserve, request };
         let chunks;
         try {
@@ -206,6 +208,10 @@ function classOfRequest(
   levels: BatchOptions,
   bodyBytes: number,
 ): RequestClass | undefined {
+  if (op === "batch") {
+    // Only the size matters, until its operations are known.
+    return classOf("read", levels, bodyBytes);
+  }
   if (op === "transaction") {
     return classOf("update", levels, bodyBytes);
   }

@@ -5,7 +5,8 @@ import { text } from "node:stream/consumers";
 import { expect } from "chai";
 import Koa from "koa";
 import { Registry } from "prom-client";
-import { Admission } from "@dnd/replication";
+import { z } from "zod";
+import { Admission, REJECTIONS } from "@dnd/replication";
 import { eventually, IDLE_LIMITS } from "../../_test_utils.ts";
 import { LimitMetrics } from "../../metrics/limit_metrics.ts";
 import { openSocket, sendRaw, useNode } from "../_test_utils.ts";
@@ -25,13 +26,18 @@ function closed(socket: Socket): Promise<void> {
 
 describe("ResourceLimits", () => {
   let server: Server;
+  let admission: Admission;
 
   /** Serves every request with one route, and returns a function that sends a request. */
   async function serve(route: Pick<Route, "method" | "handle"> & Partial<Route>) {
-    const admission = new Admission(IDLE_LIMITS);
+    admission = new Admission(IDLE_LIMITS);
     const limits = new ResourceLimits(new LimitMetrics(new Registry()), admission);
     const app = new Koa<RequestState>();
     app.silent = true;
+    app.use((ctx, next) => {
+      ctx.state.arrivedAt = performance.now();
+      return next();
+    });
     app.use((ctx) =>
       limits.serve(
         {
@@ -71,6 +77,16 @@ describe("ResourceLimits", () => {
     const unread = await send();
 
     expect([(await send()).status, unread.status]).to.deep.equal([429, 200]);
+  });
+
+  it("spends no time on parsing a batch that it refuses", async () => {
+    let isParsed = false;
+    const body = z.unknown().refine(() => (isParsed = true));
+    const send = await serve({ method: "post", op: "batch", body, handle() {} });
+    admission.run = () => Promise.reject(REJECTIONS["queue-timeout"]);
+
+    expect((await send()).status).to.equal(429);
+    expect(isParsed).to.equal(false);
   });
 
   it("never drops the response of a public route", async () => {

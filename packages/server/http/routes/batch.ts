@@ -1,6 +1,6 @@
 // `POST /batch`: many independent operations in one request.
 import { isReadOnly, kindOf, MAX_VALUE_BYTES_HEADER, PACED_PRIORITY } from "@dnd/api";
-import { REJECTIONS } from "@dnd/replication";
+import { LARGE_REQUEST_BYTES, REJECTIONS } from "@dnd/replication";
 import { z } from "zod";
 import { isServerFailure } from "../../metrics/traffic_history.ts";
 import { callerOf } from "../../services/audit.ts";
@@ -66,6 +66,7 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
       };
       const limits = {
         admission: resources.admission,
+        isAdmitted: bytes.length <= LARGE_REQUEST_BYTES,
         tryReserve,
         maxResultBytes: Number(ctx.get(MAX_VALUE_BYTES_HEADER)) || Infinity,
         onFailure: (error: unknown) => resources.countIfRejection(error),
