@@ -239,7 +239,7 @@ export class Delivery<C extends Call> implements Carrier {
 
     const refusals = answers.filter(({ error }) => error?.status === 429);
     if (refusals.length > 0) {
-      this.#context.nodes.latency.recordRefusal();
+      this.#context.nodes.latency.recordRefusal(performance.now() - send.sentAt);
       // The calls that wait for a retry are limited by the budget, and must not keep others back.
       const retryAfterMs = refusals[0]?.error?.retryAfterMs;
       this.#plan.slot?.release({ share: refusals.length / answers.length, retryAfterMs });
@@ -378,7 +378,7 @@ export class Delivery<C extends Call> implements Carrier {
   #awaitClock(calls: readonly C[]): void {
     this.#state = "paused";
     void this.#context
-      .syncClock((calls[0] as C).limit.remainingMs)
+      .syncClock((calls[0] as C).limit.timeoutMs)
       .catch((error: DndError) => calls.forEach((call) => call.fail(error)))
       .then(() => this.#resume());
   }

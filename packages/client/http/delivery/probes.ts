@@ -47,11 +47,18 @@ export class Probes {
     }
   }
 
+  async #ask(node: Endpoint, question: Question): Promise<Health> {
+    const askedAt = performance.now();
+    const health = await this.#nodes.checks.ask(node, question);
+    this.#nodes.latency.recordProbe(askedAt);
+    return health;
+  }
+
   async #compare(suspect: Endpoint, question: Question, patienceMs: number): Promise<void> {
     const nodes = this.#nodes;
     const { timeoutMs } = nodes.checks;
     let health: Health = "silent";
-    const answered = nodes.checks.ask(suspect, question).then((result) => (health = result));
+    const answered = this.#ask(suspect, question).then((result) => (health = result));
     const rankAfter = async (waitMs: number) => {
       await resultWithin(answered, waitMs);
       // If this process was blocked, the answer is in the socket.
@@ -67,7 +74,7 @@ export class Probes {
     let hasLeft = false;
     const askedAt = performance.now();
     const askOther = async (other: Endpoint) => {
-      const rank = RANKS[await nodes.checks.ask(other, question)];
+      const rank = RANKS[await this.#ask(other, question)];
       const silenceMs = SILENCE_RATIO * (performance.now() - askedAt);
       hasOtherAnswered ||= rank > RANKS.silent;
       if (rank > RANKS[health] && rank > (await rankAfter(silenceMs)) && !hasLeft) {

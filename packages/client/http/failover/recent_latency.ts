@@ -9,7 +9,10 @@ const SAMPLE_COUNT = 4;
 
 /** The cluster counts as overloaded after this many refusals within this time. */
 const OVERLOAD_REFUSALS = 3;
-const OVERLOAD_MEMORY_MS = 10_000;
+const OVERLOAD_MEMORY_MS = 5_000;
+
+/** A refusal that takes this long shows an overload by itself. */
+const SLOW_REFUSAL_MS = 500;
 
 /** A call is sent only if it has this many times as long left as recent ones have taken. */
 const HEADROOM = 2;
@@ -23,6 +26,7 @@ export class RecentLatency {
   answeredAt: number = -Infinity;
   #refusalTimes: number[] = [];
   #samplesMs: number[] = [];
+  #probeMs = 0;
 
   get isOverloaded(): boolean {
     const since = this.#refusalTimes.at(-OVERLOAD_REFUSALS) ?? -Infinity;
@@ -32,16 +36,30 @@ export class RecentLatency {
   /** Before the first answer, it assumes a busy cluster. */
   get ms(): number {
     const samples = this.#samplesMs.length > 0 ? this.#samplesMs : [250];
-    return this.isOverloaded ? Math.max(...samples) : Math.min(...samples);
+    const answerMs = this.isOverloaded ? Math.max(...samples) : Math.min(...samples);
+    return Math.max(answerMs, this.#probeMs);
+  }
+
+  /**
+   * Call this when a probe has ended or timed out. If no call was answered meanwhile, none is
+   * faster than the probe, and the next probe must not give up as early.
+   */
+  recordProbe(sentAt: number): void {
+    if (sentAt > this.answeredAt) {
+      this.#probeMs = performance.now() - sentAt;
+    }
   }
 
   recordAnswer(latencyMs: number): void {
     this.answeredAt = performance.now();
+    this.#probeMs = 0;
     this.#samplesMs = [...this.#samplesMs.slice(1 - SAMPLE_COUNT), latencyMs];
   }
 
-  recordRefusal(): void {
-    this.#refusalTimes = [...this.#refusalTimes.slice(1 - OVERLOAD_REFUSALS), performance.now()];
+  recordRefusal(latencyMs: number): void {
+    const count = latencyMs > SLOW_REFUSAL_MS ? OVERLOAD_REFUSALS : 1;
+    const times = Array<number>(count).fill(performance.now());
+    this.#refusalTimes = [...this.#refusalTimes, ...times].slice(-OVERLOAD_REFUSALS);
   }
 
   /**
