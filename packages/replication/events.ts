@@ -65,8 +65,8 @@ export interface ReplicationEvents {
   entriesRepaired: [{ direction: "pulled" | "pushed"; count: number }];
   /** This node has installed a peer's snapshot, for which its commits have paused. */
   snapshotInstall: [{ peer: Peer; bytes: number; partitionCount: number; pauseMs: number }];
-  /** This node has given up a peer's snapshot, and copies keys instead. */
-  snapshotFailure: [{ peer: Peer; error: Error }];
+  /** This node has given up a peer's snapshot. Unless it may try again, it copies keys instead. */
+  snapshotFailure: [{ peer: Peer; error: Error; mayRetry: boolean }];
   /** This node was forgotten, and is rejoining. */
   rejoin: [{ absentMs: number }];
   /** This node has set aside `count` entries from before `cutoff`, which could undo deletes. */

@@ -119,10 +119,12 @@ export class FileCopy {
     try {
       await new SnapshotTransfer(this.#context, source, signal).run(this.#options);
     } catch (error) {
+      const mayRetry = error instanceof OutgrownError || error instanceof ReassignedError;
       if (!signal.aborted && !(error instanceof OutgrownError)) {
-        this.#context.events.emit("snapshotFailure", { peer: source.peer, error: error as Error });
+        const failure = { peer: source.peer, error: error as Error, mayRetry };
+        this.#context.events.emit("snapshotFailure", failure);
       }
-      if (error instanceof OutgrownError || error instanceof ReassignedError) {
+      if (mayRetry) {
         return this.#reset();
       }
     }

@@ -204,9 +204,10 @@ function reportFileCopies({ events }: Replicator, logger: Logger): void {
     const figures = { bytes, partitions: partitionCount, pauseMs: Math.round(pauseMs) };
     logger.info({ peer: peer.name, ...figures }, "installed a peer's snapshot");
   });
-  events.on("snapshotFailure", ({ peer, error }) => {
+  events.on("snapshotFailure", ({ peer, error, mayRetry }) => {
     const fields = { peer: peer.name, reason: error.message };
-    logger.warn(fields, "cannot use a peer's snapshot: copying keys instead");
+    const next = mayRetry ? "trying again" : "copying keys instead";
+    logger.warn(fields, `cannot use a peer's snapshot: ${next}`);
   });
 }
 
