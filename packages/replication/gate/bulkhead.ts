@@ -14,6 +14,7 @@
 import { DndError, hasCode } from "@dnd/api";
 import { clearInterval, InFlightMap, performance, type Semaphore, setInterval } from "@dnd/async";
 import { type ClientId, REJECTIONS } from "./client_request.ts";
+import type { ClientUsage } from "./client_usage.ts";
 import { type Applicant, FairQueue } from "./fair_queue.ts";
 import { RunningLimit } from "./running_limit.ts";
 
@@ -60,6 +61,13 @@ export interface Share {
   readonly claim: Claim;
 }
 
+/** What the bulkheads of a node have in common. */
+export interface SharedByBulkheads {
+  /** Has `BLOCKED_INPUT_BYTES`. */
+  readonly allowance: Semaphore;
+  readonly usage?: ClientUsage;
+}
+
 /** The budget to which a running operation is charged. */
 interface Charge {
   budget: FairQueue;
@@ -67,15 +75,16 @@ interface Charge {
 }
 
 export class Bulkhead {
-  readonly #main = new FairQueue(BULKHEAD_BYTES);
-  readonly #blocked = new FairQueue(BULKHEAD_BYTES);
+  readonly #main: FairQueue;
+  readonly #blocked: FairQueue;
   readonly #limits: Map<FairQueue, RunningLimit>;
   readonly #running = new InFlightMap<Share, Charge>();
   readonly #allowance: Semaphore;
   #checkTimer: NodeJS.Timeout | undefined;
 
-  /** @param allowance has `BLOCKED_INPUT_BYTES`, and is shared by the bulkheads of a node */
-  constructor(allowance: Semaphore, initialLimit?: number) {
+  constructor({ allowance, usage }: SharedByBulkheads, initialLimit?: number) {
+    this.#main = new FairQueue(BULKHEAD_BYTES, usage);
+    this.#blocked = new FairQueue(BULKHEAD_BYTES, usage);
     // Limit the blocked operations too. An overload makes peers seem unresponsive, and would
     // otherwise lift the limit just when it is needed.
     this.#limits = new Map([

@@ -7,16 +7,21 @@
 // Jacobson, "Controlling Queue Delay", 2012), overload is therefore a delay that *stands*, meaning
 // that it has not fallen below the target for a whole interval. It has two effects:
 //
-//   - A *heavy* client whose own delay stands is refused, before its next request costs anything.
-//   - While any client's delay stands, a heavy client's request waits only briefly.
+//   - A client whose own delay stands is refused, before its next request costs the node anything.
+//   - While any client's delay stands, a request that competes with others waits only briefly.
 //
-// A client is heavy if it has at least the average number of waiting requests. The delay of a light
-// one can stand too, but the others are its cause.
+// Neither applies to a light client (client_usage.ts), which has not caused the delay. Like a
+// sparse flow in FQ-CoDel (RFC 8290), it also goes ahead of the others, but only in every second
+// turn: usage counts all operations alike, so light clients may well fill a queue of costly ones.
 import { offAbort, onAbort, performance } from "@dnd/async";
 import { type ClientId, REJECTIONS } from "./client_request.ts";
+import { ClientUsage } from "./client_usage.ts";
 
 const TARGET_DELAY_MS = 100;
 const INTERVAL_MS = 500;
+
+/** A client with more requests in one queue is not light there. */
+const MAX_LIGHT_WAITERS = 16;
 
 /** A delay is seen only when a request ends, which is rare on a very slow node. */
 const STANDING_MEMORY_MS = 1_000;
@@ -62,15 +67,20 @@ export class FairQueue {
   readonly #capacity: number;
   /** In the order of their turns. */
   readonly #backlogs = new Map<ClientId | undefined, Backlog>();
+  /** Those of the light clients, which have further turns. */
+  readonly #lightBacklogs = new Map<ClientId | undefined, Backlog>();
+  readonly #usage: ClientUsage;
   /** When a client's delay was last seen to stand. */
   #standingAt = -Infinity;
+  #wasLightTurn = false;
   #maxRunning = Infinity;
   #runningCount = 0;
   #waitingCount = 0;
   #usedWeight = 0;
 
   /** @param capacity the total weight of the running requests. A heavier one runs alone. */
-  constructor(capacity: number) {
+  constructor(capacity: number, usage: ClientUsage = new ClientUsage()) {
+    this.#usage = usage;
     this.#capacity = capacity;
   }
 
@@ -92,14 +102,10 @@ export class FairQueue {
     this.#startWaiters();
   }
 
-  /** Whether a client is heavy, and its delay stands. */
+  /** Whether a client's delay stands, unless it is light. */
   isOverloadedBy(clientId: ClientId | undefined): boolean {
-    const backlog = this.#backlogs.get(clientId);
-    return backlog?.isStanding(performance.now()) === true && this.#isHeavy(backlog.waiters.size);
-  }
-
-  #isHeavy(ownCount: number): boolean {
-    return ownCount >= Math.floor(this.#waitingCount / this.#backlogs.size);
+    const isStanding = this.#backlogs.get(clientId)?.isStanding(performance.now()) === true;
+    return isStanding && !this.#lightBacklogs.has(clientId);
   }
 
   /** Takes a part of the capacity if that needs no wait. The caller must then release it. */
@@ -122,13 +128,19 @@ export class FairQueue {
       signal?.throwIfAborted();
       const { clientId } = applicant;
       const queuedAt = performance.now();
+      const backlog = this.#backlogs.getOrInsertComputed(clientId, () => new Backlog());
+      const { waiters } = backlog;
+      const isLight =
+        waiters.size < MAX_LIGHT_WAITERS && this.#usage.isLight(clientId, waiters.size + 1);
+      if (isLight) {
+        this.#lightBacklogs.set(clientId, backlog);
+      } else {
+        this.#lightBacklogs.delete(clientId);
+      }
       // A client alone keeps its full wait, so that a single large batch is not refused in part.
-      const hasOthers = this.#backlogs.size > Number(this.#backlogs.has(clientId));
-      const ownCount = 1 + (this.#backlogs.get(clientId)?.waiters.size ?? 0);
-      const hasStood = queuedAt - this.#standingAt < STANDING_MEMORY_MS;
-      const isStanding = hasOthers && hasStood && this.#isHeavy(ownCount);
+      const competes = this.#backlogs.size > 1 && !isLight;
+      const isStanding = competes && queuedAt - this.#standingAt < STANDING_MEMORY_MS;
       const startBy = applicant.joinQueue({ isStanding });
-      const { waiters } = this.#backlogs.getOrInsertComputed(clientId, () => new Backlog());
 
       const giveUp = () => {
         waiter.end(signal?.reason as Error);
@@ -142,6 +154,7 @@ export class FairQueue {
         this.#waitingCount--;
         if (waiters.size === 0) {
           this.#backlogs.delete(clientId);
+          this.#lightBacklogs.delete(clientId);
         }
         return error === undefined ? resolve() : reject(error);
       };
@@ -181,7 +194,9 @@ export class FairQueue {
 
   #startWaiters(): void {
     while (this.#waitingCount > 0) {
-      const [clientId, backlog] = this.#backlogs.entries().next().value as [ClientId, Backlog];
+      const isLightTurn = this.#lightBacklogs.size > 0 && !this.#wasLightTurn;
+      const turns = isLightTurn ? this.#lightBacklogs : this.#backlogs;
+      const [clientId, backlog] = turns.entries().next().value as [ClientId, Backlog];
       const waiter = backlog.oldest;
       const now = performance.now();
       if (backlog.isStanding(now)) {
@@ -199,8 +214,9 @@ export class FairQueue {
       if (now - waiter.queuedAt <= TARGET_DELAY_MS) {
         backlog.promptAt = now;
       }
-      this.#backlogs.delete(clientId);
-      this.#backlogs.set(clientId, backlog);
+      this.#wasLightTurn = isLightTurn;
+      turns.delete(clientId);
+      turns.set(clientId, backlog);
       this.overdraw(waiter.weight);
       waiter.end();
     }

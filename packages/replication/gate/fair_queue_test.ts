@@ -2,16 +2,19 @@ import { expect } from "chai";
 import { failureOf } from "../_test_utils.ts";
 import { useVirtualTime } from "./_test_utils.ts";
 import { ClientRequest, REJECTIONS } from "./client_request.ts";
+import { ClientUsage } from "./client_usage.ts";
 import { FairQueue } from "./fair_queue.ts";
 
 describe("FairQueue", () => {
   const time = useVirtualTime();
   let queue: FairQueue;
+  let usage: ClientUsage;
   /** The clients whose requests have started, or have been refused, in order. */
   let events: string[];
 
   beforeEach(() => {
-    queue = new FairQueue(1);
+    usage = new ClientUsage();
+    queue = new FairQueue(1, usage);
     queue.tryAcquire();
     events = [];
   });
@@ -65,7 +68,29 @@ describe("FairQueue", () => {
     expect(queue.isOverloadedBy("heavy")).to.equal(false);
   });
 
+  it("lets a light client go ahead of the heavy ones, in every second turn", async () => {
+    for (const id of ["a", "b", "c"]) {
+      Array.from({ length: 20 }, () => usage.record(id));
+      submit(id);
+    }
+    submit("light", { count: 2 });
+
+    await serve(3, 1);
+
+    expect(events).to.deep.equal(["light", "a", "light"]);
+  });
+
+  it("refuses a client that floods it, even if another is heavier elsewhere", async () => {
+    Array.from({ length: 10_000 }, () => usage.record("reader"));
+    submit("uploader", { count: 100 });
+
+    await serve(1, 600);
+
+    expect(queue.isOverloadedBy("uploader")).to.equal(true);
+  });
+
   it("refuses no light client for the delay that a heavy one causes", async () => {
+    Array.from({ length: 20 }, () => usage.record("heavy"));
     submit("heavy", { count: 20 });
     submit("light", { count: 2 });
     await serve(1, 600);

@@ -101,8 +101,7 @@ export class Gate {
     const mustYield = access.kind === "read" && ++this.#readsSinceYield >= READS_PER_YIELD;
     const mayPass = !mustYield && this.startup.isOpen && !this.#context.quarantine.isOutdated;
     if (mayPass && this.#tryTakeShare(permit)) {
-      this.#context.quarantine.beginWork();
-      return permit.begin("running");
+      return this.#begin(permit);
     }
     return this.#wait(permit, mustYield, failure);
   }
@@ -146,12 +145,17 @@ export class Gate {
         const writtenKeys = access.kind === "read" ? [] : access.keys;
         await this.startup.wait(signal, writtenKeys, failure, () => quarantine.checkCurrent());
       }
-      quarantine.beginWork();
-      return permit.begin(this.startup.isOpen ? "running" : "starting");
+      return this.#begin(permit);
     } catch (error) {
       this.release(permit);
       throw error;
     }
+  }
+
+  #begin(permit: Permit): Permit {
+    this.#context.quarantine.beginWork();
+    this.#limits.usage.record(permit.request.clientId);
+    return permit.begin(this.startup.isOpen ? "running" : "starting");
   }
 
   /** Whether a request has got its share without waiting, or needs none. */

@@ -7,9 +7,9 @@
 // Latency alone would mislead it. Operations that wait for distant replicas or a slow disk take
 // long however few there are, and only many at once achieve a good rate. So the limit falls only
 // while the event loop is late, and it rises whenever requests wait although the loop is not.
-// The loop can also be late because of other work. So if even the fastest recent operation was slow,
-// the target rises above that *base latency*. An average would not do: it includes the delay that
-// the other bulkheads and nodes cause, and their limits would drive each other up.
+// The loop can also be late because of other work. So if even the fastest recent operation was
+// slow, the target rises above that *base latency*. An average would not do: it includes the delay
+// that the other bulkheads and nodes cause, and their limits would drive each other up.
 import { performance, setTimeout } from "@dnd/async";
 import type { FairQueue } from "./fair_queue.ts";
 

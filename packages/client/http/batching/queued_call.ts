@@ -15,8 +15,8 @@ const MAX_BATCH_CALLS = 250;
 const MAX_BATCH_BYTES = 128 * 1024;
 
 /**
- * Calls share a batch only if their timeouts or their remaining times differ by less than this factor,
- * because the whole batch gets the timeout of its most urgent call.
+ * Calls share a batch only if their timeouts or their remaining times differ by less than this
+ * factor, because the whole batch gets the timeout of its most urgent call.
  */
 const MAX_TIMEOUT_RATIO = 1.5;
 
