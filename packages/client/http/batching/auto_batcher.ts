@@ -300,7 +300,8 @@ export class AutoBatcher {
 
       const followsWrite: boolean = batchOfWrite !== undefined;
       const candidates: Batch[] = batchOfWrite === undefined ? batches : [batchOfWrite];
-      const accepts = (each: Batch) => each.url === url && mayJoin(each, queued, now);
+      const accepts = (each: Batch) =>
+        each.url === url && mayJoin(each, queued, { now, followsWrite });
       let batch = queued.isAlone ? undefined : candidates.findLast(accepts);
       if (batch !== undefined) {
         batch.members.push(queued);

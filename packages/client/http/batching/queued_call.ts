@@ -15,8 +15,8 @@ const MAX_BATCH_CALLS = 250;
 const MAX_BATCH_BYTES = 128 * 1024;
 
 /**
- * Calls share a batch only if their timeouts or their remaining times differ by less than this
- * factor, because the whole batch gets the timeout of its most urgent call.
+ * Calls share a batch only if their remaining times differ by less than this factor, because the
+ * whole batch gets the timeout of its most urgent call.
  */
 const MAX_TIMEOUT_RATIO = 1.5;
 
@@ -99,14 +99,19 @@ export function isWorthSending({ call, hasAwaitedReads }: QueuedCall, now: numbe
   return !limit.isOver && !isTooLate;
 }
 
-export function mayJoin({ members, bytes }: Batch, next: QueuedCall, now: number): boolean {
+export function mayJoin(
+  { members, bytes }: Batch,
+  next: QueuedCall,
+  { now, followsWrite }: { now: number; followsWrite: boolean },
+): boolean {
   const [{ call, isAlone, window }] = members;
   const [first, other] = [call.limit, next.call.limit];
   const hasRoom = members.length < MAX_BATCH_CALLS && bytes < MAX_BATCH_BYTES;
-  // If a backlog were split by age, it would leave in many requests just when the nodes are slow.
+  // The batches of one key are sent one at a time. If its backlog were split by age, they would
+  // shrink as the calls get older, and the key might never catch up.
   const hasSimilarTimeout =
-    areSimilar(first.timeoutMs, other.timeoutMs) ||
-    areSimilar(first.endsAt - now, other.endsAt - now);
+    areSimilar(first.endsAt - now, other.endsAt - now) ||
+    (followsWrite && areSimilar(first.timeoutMs, other.timeoutMs));
   return !isAlone && window.group === next.window.group && hasSimilarTimeout && hasRoom;
 }
 

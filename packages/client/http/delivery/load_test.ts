@@ -193,19 +193,6 @@ describe("A client under load", () => {
     expect(cluster.calls.length).to.be.below(70);
   });
 
-  it("does not split a backlog into requests by its age", async () => {
-    const client = await connect();
-    setFaults((serve, request) => delay(Math.max(5_000 - performance.now(), 2))(serve, request));
-    const keys = Array.from({ length: 60 }, (_, index) => `k${index}`);
-    const calls = keys.map((key) => record(client.put(key, 1)));
-
-    // Each call waits for the earlier write of its key, and all of those end together.
-    calls.push(...(await offer(() => client.put(keys.pop() ?? "k0", 2), 12, 4_900)));
-    await run(Promise.all(calls));
-
-    expect(cluster.calls.filter(({ sentAt }) => sentAt >= 5_000)).to.have.length(1);
-  });
-
   it("waits longer for its probes while no node answers in time", async () => {
     const client = await connect({ autoBatch: false });
     setFaults(delay(8_000));

@@ -7,12 +7,16 @@ import type { TimeLimit } from "../time_limit.ts";
 
 const SAMPLE_COUNT = 4;
 
-/** The cluster counts as overloaded after this many refusals within this time. */
+/** The cluster counts as overloaded for this long, after this many refusals within that time. */
 const OVERLOAD_REFUSALS = 3;
 const OVERLOAD_MEMORY_MS = 5_000;
 
 /** A refusal that takes this long shows an overload by itself. */
 const SLOW_REFUSAL_MS = 500;
+
+/** A probe is remembered for this many times as long as it has taken. */
+const PROBE_MEMORY_RATIO = 4;
+const NO_PROBE = { ms: 0, expiresAt: -Infinity };
 
 /** A call is sent only if it has this many times as long left as recent ones have taken. */
 const HEADROOM = 2;
@@ -26,18 +30,18 @@ export class RecentLatency {
   answeredAt: number = -Infinity;
   #refusalTimes: number[] = [];
   #samplesMs: number[] = [];
-  #probeMs = 0;
+  #overloadedUntil = -Infinity;
+  #probe = NO_PROBE;
 
   get isOverloaded(): boolean {
-    const since = this.#refusalTimes.at(-OVERLOAD_REFUSALS) ?? -Infinity;
-    return performance.now() - since < OVERLOAD_MEMORY_MS;
+    return performance.now() < this.#overloadedUntil;
   }
 
   /** Before the first answer, it assumes a busy cluster. */
   get ms(): number {
     const samples = this.#samplesMs.length > 0 ? this.#samplesMs : [250];
     const answerMs = this.isOverloaded ? Math.max(...samples) : Math.min(...samples);
-    return Math.max(answerMs, this.#probeMs);
+    return Math.max(answerMs, performance.now() < this.#probe.expiresAt ? this.#probe.ms : 0);
   }
 
   /**
@@ -46,20 +50,24 @@ export class RecentLatency {
    */
   recordProbe(sentAt: number): void {
     if (sentAt > this.answeredAt) {
-      this.#probeMs = performance.now() - sentAt;
+      const ms = performance.now() - sentAt;
+      this.#probe = { ms, expiresAt: performance.now() + PROBE_MEMORY_RATIO * ms };
     }
   }
 
   recordAnswer(latencyMs: number): void {
     this.answeredAt = performance.now();
-    this.#probeMs = 0;
+    this.#probe = NO_PROBE;
     this.#samplesMs = [...this.#samplesMs.slice(1 - SAMPLE_COUNT), latencyMs];
   }
 
   recordRefusal(latencyMs: number): void {
-    const count = latencyMs > SLOW_REFUSAL_MS ? OVERLOAD_REFUSALS : 1;
-    const times = Array<number>(count).fill(performance.now());
-    this.#refusalTimes = [...this.#refusalTimes, ...times].slice(-OVERLOAD_REFUSALS);
+    const now = performance.now();
+    this.#refusalTimes = [...this.#refusalTimes.slice(1 - OVERLOAD_REFUSALS), now];
+    const since = this.#refusalTimes.at(-OVERLOAD_REFUSALS) ?? -Infinity;
+    if (now - since < OVERLOAD_MEMORY_MS || latencyMs > SLOW_REFUSAL_MS) {
+      this.#overloadedUntil = now + OVERLOAD_MEMORY_MS;
+    }
   }
 
   /**
