@@ -4,6 +4,7 @@
 //
 // One thread therefore owns the listening sockets of a process. It does nothing but accept
 // connections and transfer them to the main thread, which takes all of them in one iteration.
+import { once } from "node:events";
 import type { AddressInfo, Server, ServerOpts, Socket } from "node:net";
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 
@@ -37,7 +38,7 @@ type PortEvent =
   | { type: "error"; error: Error; properties: object }
   | { type: "drop" | "close" };
 
-let thread: Worker | undefined;
+let thread: Promise<Worker> | undefined;
 
 /**
  * Listens in place of a server, which gets the usual events, and whose `maxConnections` applies.
@@ -45,6 +46,10 @@ let thread: Worker | undefined;
  * @throws {Error} the system's error, if the port cannot be bound
  */
 export async function listenOnThread(server: Server, options: ListenOptions): Promise<Listener> {
+  const worker = await (thread ??= startThread().catch((error: unknown) => {
+    thread = undefined;
+    throw error;
+  }));
   const { port1: events, port2: channel } = new MessageChannel();
   const connectionCount = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   const bound = Promise.withResolvers<AddressInfo>();
@@ -95,8 +100,7 @@ export async function listenOnThread(server: Server, options: ListenOptions): Pr
     connectionCount,
     channel,
   };
-  thread ??= startThread();
-  thread.postMessage(request, [channel]);
+  worker.postMessage(request, [channel]);
 
   const close = () => {
     events.postMessage("close");
@@ -111,9 +115,11 @@ export async function listenOnThread(server: Server, options: ListenOptions): Pr
 }
 
 /** The thread loads no file, and so needs none of the options and preloads of the process. */
-function startThread(): Worker {
+async function startThread(): Promise<Worker> {
   const source = `require("node:worker_threads").parentPort.on("message", ${String(servePort)})`;
   const worker = new Worker(source, { eval: true, execArgv: [], env: {} });
+  // A later error ends the process, which would otherwise run on without its ports.
+  await once(worker, "online");
   // The channel of each open port keeps the process alive.
   worker.unref();
   return worker;
@@ -124,25 +130,35 @@ function servePort(request: ListenRequest): void {
   const { port, host, backlog, drainMs, connectionCount, channel } = request;
   const { createServer } = process.getBuiltinModule("node:net");
   const { setImmediate } = process.getBuiltinModule("node:timers/promises");
+  const { performance } = process.getBuiltinModule("node:perf_hooks");
   const server = createServer({ ...request.socketOptions, pauseOnConnect: true });
-  const post = (event: PortEvent, transfers: object[] = []) =>
-    channel.postMessage(event, transfers as MessagePort[]);
+  const post = (event: PortEvent) => channel.postMessage(event);
   const postError = (error: Error) => post({ type: "error", error, properties: { ...error } });
   let hasJustAccepted = false;
 
+  // A transfer needs a second file descriptor. Without one, it throws nothing, but returns
+  // undefined, and the socket has let go of its handle without closing it.
+  const transfer = (socket: Socket): boolean => {
+    const { _handle: handle } = socket as Socket & { _handle: { close(): void } };
+    const event: PortEvent = { type: "connection", socket };
+    const result: unknown = channel.postMessage(event, [socket as unknown as MessagePort]);
+    if (result === undefined) {
+      handle.close();
+      postError(Object.assign(new Error("accept EMFILE: too many open files"), { code: "EMFILE" }));
+    }
+    return result !== undefined;
+  };
+
   server.on("error", postError).on("connection", (socket) => {
     hasJustAccepted = true;
-    try {
-      if (Atomics.add(connectionCount, 0, 1) < request.maxConnections) {
-        return post({ type: "connection", socket }, [socket]);
-      }
+    const hasRoom = Atomics.add(connectionCount, 0, 1) < request.maxConnections;
+    if (!hasRoom) {
       post({ type: "drop" });
-    } catch (error) {
-      // The transfer needs a second file descriptor.
-      postError(error as Error);
+      socket.destroy();
     }
-    Atomics.sub(connectionCount, 0, 1);
-    socket.destroy();
+    if (!hasRoom || !transfer(socket)) {
+      Atomics.sub(connectionCount, 0, 1);
+    }
   });
   server.listen({ port, host, backlog, exclusive: true }, () =>
     post({ type: "listening", address: server.address() as AddressInfo }),

@@ -60,6 +60,33 @@ describe("listenOnThread", () => {
     expect(sockets).to.have.length(3);
   });
 
+  it("reports that it has no file descriptor left, and can still close", async () => {
+    await start();
+    const script = `
+      import { once } from "node:events";
+      import { closeSync, openSync } from "node:fs";
+      import { connect, createServer } from "node:net";
+      import { listenOnThread } from "${import.meta.resolve("./accept_thread.ts")}";
+      const server = Object.assign(createServer(), { maxConnections: 10 });
+      const { address, close } = await listenOnThread(server, ${JSON.stringify(OPTIONS)});
+      const files = [];
+      try { for (;;) files.push(openSync("/dev/null")); } catch {}
+      // One is for the client, and one for the accepted socket.
+      files.splice(-2).forEach((file) => closeSync(file));
+      const client = connect(address.port, "127.0.0.1").resume();
+      const [[error]] = await Promise.all([once(server, "error"), once(client, "close")]);
+      await close();
+      files.forEach((file) => closeSync(file));
+      console.log(error.code);`;
+    const command = 'ulimit -n 128 && exec "$0" --input-type=module -e "$1"';
+
+    const { stdout } = spawnSync("sh", ["-c", command, process.execPath, script], {
+      timeout: 30_000,
+    });
+
+    expect(String(stdout)).to.equal("EMFILE\n");
+  });
+
   it("rejects with the system's error if the port is in use", async () => {
     await start();
 

@@ -57,7 +57,9 @@ describe("Access to the Redis port", function () {
     Object.defineProperty(Server.prototype, "maxConnections", {
       configurable: true,
       get: () => (limits.size > 0 ? 2 : undefined),
-      set: (limit: number) => void limits.add(limit),
+      set(limit: number) {
+        limits.add(limit);
+      },
     });
     const { connect } = await start({ tokenFile: file }).finally(() =>
       Reflect.deleteProperty(Server.prototype, "maxConnections"),
