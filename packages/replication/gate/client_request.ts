@@ -184,9 +184,16 @@ export class ClientRequest<T extends RequestTrace = RequestTrace> {
     }
   }
 
-  /** Returns the request for a part of this one, whose time in the queues begins now. */
+  /**
+   * Returns the request for a part of this one.
+   *
+   * @param options.continuesWait whether it must start when this one must. By default, its time in
+   *   the queues begins now.
+   */
   part<P extends RequestTrace = T>(
-    options: Pick<ClientRequestOptions<P>, "signal" | "isBatched" | "deadline" | "trace">,
+    options: Pick<ClientRequestOptions<P>, "signal" | "isBatched" | "deadline" | "trace"> & {
+      continuesWait?: boolean;
+    },
   ): ClientRequest<P> {
     const { arrivedAt, receivedAt, timeoutMs, signal, priority, client, attempt, trace } = this;
     const inherited = {
@@ -201,6 +208,9 @@ export class ClientRequest<T extends RequestTrace = RequestTrace> {
     };
     const part = new ClientRequest<P>(Object.assign(inherited, options));
     part.#whole = this;
+    if (options.continuesWait === true) {
+      part.#startBy = this.#startBy;
+    }
     return part;
   }
 

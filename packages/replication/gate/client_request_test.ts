@@ -57,6 +57,14 @@ describe("ClientRequest", () => {
     expect(request.part({ isBatched: true }).remainingMs).to.be.at.most(6_000);
   });
 
+  it("gives a part no more time in the queues, if it continues the wait", () => {
+    const request = new ClientRequest({ client: http });
+    const startBy = request.joinQueue({ isStanding: true });
+
+    expect(request.part({ continuesWait: true }).startBy).to.equal(startBy);
+    expect(request.part({}).startBy).to.be.above(startBy);
+  });
+
   it("records every start in its trace", () => {
     let startCount = 0;
     const request = new ClientRequest({ trace: { recordStart: () => startCount++ } });

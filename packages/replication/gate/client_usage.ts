@@ -46,7 +46,10 @@ export class ClientUsage {
       return;
     }
 
-    this.#previous = now < this.#endsAt + PERIOD_MS ? this.#current : new Map();
+    if (now >= this.#endsAt + PERIOD_MS) {
+      this.#current.clear();
+    }
+    this.#previous = this.#current;
     this.#current = new Map();
     this.#endsAt = now + PERIOD_MS;
     this.#sum = this.#previous.values().reduce((sum, count) => sum + count, 0);

@@ -7,9 +7,9 @@
 // Latency alone would mislead it. Operations that wait for distant replicas or a slow disk take
 // long however few there are, and only many at once achieve a good rate. So the limit falls only
 // while the event loop is late, and it rises whenever requests wait although the loop is not.
-// The loop can also be late because of other work. So if even the fastest recent operation was
-// slow, the target rises above that *base latency*. An average would not do: it includes the delay
-// that the other bulkheads and nodes cause, and their limits would drive each other up.
+// The loop can also be late because of other work. So if operations were slow even at their best
+// recent moment, the target rises above that *base latency*. Their usual latency would not do: it
+// includes the delay from the other bulkheads and nodes, whose limits would drive each other up.
 import { performance, setTimeout } from "@dnd/async";
 import type { FairQueue } from "./fair_queue.ts";
 
@@ -17,7 +17,10 @@ const TARGET_LATENCY_MS = 300;
 
 const TARGET_PER_BASE_LATENCY = 1.5;
 
-/** The base latency is the least of this period and the previous one. */
+/** A sample averages at least this much, because single operations may end without any work. */
+const MIN_SAMPLE = { count: 16, durationMs: 1_000 };
+
+/** The base latency is the least sample of the current period and the previous one. */
 const BASE_PERIOD_MS = 10_000;
 
 /** Fewer operations would hardly share their messages and commits. */
@@ -38,6 +41,7 @@ export class RunningLimit {
   readonly #queue: FairQueue;
   #limit: number;
   #base = { previousMs: 0, currentMs: 0, endsAt: 0 };
+  #sample = { count: 0, sumMs: 0, startedAt: performance.now() };
   #lagMs = 0;
   #isProbing = false;
 
@@ -55,13 +59,7 @@ export class RunningLimit {
 
   /** Call this before the operation releases its share. */
   recordEnd(latencyMs: number): void {
-    const now = performance.now();
-    if (now >= this.#base.endsAt) {
-      const previousMs = this.#base.currentMs;
-      this.#base = { previousMs, currentMs: latencyMs, endsAt: now + BASE_PERIOD_MS };
-    }
-    this.#base.currentMs = Math.min(this.#base.currentMs, latencyMs);
-
+    this.#measureBase(latencyMs);
     const baseMs = Math.min(this.#base.previousMs, this.#base.currentMs);
     const targetMs = Math.max(TARGET_LATENCY_MS, TARGET_PER_BASE_LATENCY * baseMs);
     const step = Math.max(1 - latencyMs / targetMs, -1);
@@ -74,6 +72,24 @@ export class RunningLimit {
       // Go by the operations that are running, which may be far fewer than the limit allows.
       this.#set(Math.max(Math.min(this.#limit, this.#queue.runningCount) + step, MIN_LIMIT));
     }
+  }
+
+  #measureBase(latencyMs: number): void {
+    const now = performance.now();
+    const sample = this.#sample;
+    sample.count++;
+    sample.sumMs += latencyMs;
+    if (sample.count < MIN_SAMPLE.count || now - sample.startedAt < MIN_SAMPLE.durationMs) {
+      return;
+    }
+
+    const meanMs = sample.sumMs / sample.count;
+    this.#sample = { count: 0, sumMs: 0, startedAt: now };
+    if (now >= this.#base.endsAt) {
+      const previousMs = this.#base.currentMs;
+      this.#base = { previousMs, currentMs: meanMs, endsAt: now + BASE_PERIOD_MS };
+    }
+    this.#base.currentMs = Math.min(this.#base.currentMs, meanMs);
   }
 
   /** Raises the limit only if it is what requests wait for, or it would grow without bound. */

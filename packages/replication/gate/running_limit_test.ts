@@ -58,10 +58,16 @@ describe("RunningLimit", () => {
     expect(await settle((count) => count * 100, { isSaturated: true })).to.be.within(16, 32);
   });
 
-  it("does not rise because other work makes most operations slow", async () => {
-    const latencyOf = (count: number, index: number) => (index % 10 === 0 ? 100 : 1_000 + count);
+  it("does not rise because other work makes operations slow most of the time", async () => {
+    const latencyOf = (count: number) => (performance.now() % 10_000 < 2_500 ? 100 : 1_000 + count);
 
-    expect(await settle(latencyOf, { isSaturated: true })).to.be.within(16, 40);
+    expect(await settle(latencyOf, { isSaturated: true })).to.be.within(16, 64);
+  });
+
+  it("is not misled by operations that end at once", async () => {
+    const latencyOf = (_count: number, index: number) => (index % 10 === 0 ? 0 : 350);
+
+    expect(await settle(latencyOf, { isSaturated: true })).to.be.above(500);
   });
 
   it("hardly limits slow operations if the loop is late for another reason", async () => {

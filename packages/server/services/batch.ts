@@ -301,6 +301,7 @@ class Batch {
       set.find(({ run }) => run[0].key === key)?.trace.recordIntentWait(key, ended);
     const request = this.#options.request.part({
       isBatched: true,
+      continuesWait: this.#hasTurn,
       deadline,
       trace: set.length === 1 ? trace : { recordStart, recordIntentWait },
     });

@@ -71,7 +71,10 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
         maxResultBytes: Number(ctx.get(MAX_VALUE_BYTES_HEADER)) || Infinity,
         onFailure: (error: unknown) => resources.countIfRejection(error),
       };
-      const request = input.request.part({ signal: ctx.state.revocation.signal });
+      const request = input.request.part({
+        signal: ctx.state.revocation.signal,
+        continuesWait: true,
+      });
       ctx.state.batch = { requests: ops.length };
 
       if (!tryReserve(waitingBytesOf(ops))) {
