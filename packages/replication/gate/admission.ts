@@ -8,7 +8,7 @@
 import type { BatchOptions, ConsistencyLevel, OperationKind } from "@dnd/api";
 import { nextIteration, performance, Semaphore, setImmediate, withTimeout } from "@dnd/async";
 import { type ClientId, type ClientRequest, REJECTIONS } from "./client_request.ts";
-import type { ClientUsage } from "./client_usage.ts";
+import { ClientUsage } from "./client_usage.ts";
 import type { ConcurrencyLimits, OperationClass } from "./concurrency_limits.ts";
 import { FairQueue } from "./fair_queue.ts";
 
@@ -49,13 +49,20 @@ export function classOf(kind: OperationKind, { r, w }: BatchOptions, bytes = 0):
   return { kind, level: kind === "read" ? r : w, bytes };
 }
 
-type Limits = Pick<ConcurrencyLimits, "isOverloadedBy" | "queuedCount"> & { usage?: ClientUsage };
+type Limits = Pick<ConcurrencyLimits, "isOverloadedBy" | "queuedCount">;
 
 /** Decides when each request starts, or that it is rejected. */
 export class Admission {
   readonly #limits: Limits;
   readonly #defaultLevel: ConsistencyLevel;
-  readonly #queues: Record<keyof typeof QUEUES, FairQueue>;
+  /** Of all operations on keys, because a time slice stands for the node's CPU. */
+  readonly usage: ClientUsage = new ClientUsage();
+  readonly #queues = Object.fromEntries(
+    Object.entries(QUEUES).map(([name, running]) => [
+      name,
+      new FairQueue(running, name === "small" ? this.usage : undefined),
+    ]),
+  ) as Record<keyof typeof QUEUES, FairQueue>;
   /** The queues take turns in waiting for a time slice, or a busy one would use them all. */
   readonly #turn = new Semaphore(1);
   #sliceStartedAt: number | undefined;
@@ -63,9 +70,6 @@ export class Admission {
   constructor(limits: Limits, defaultLevel: ConsistencyLevel = "prefer-quorum") {
     this.#defaultLevel = defaultLevel;
     this.#limits = limits;
-    this.#queues = Object.fromEntries(
-      Object.entries(QUEUES).map(([name, running]) => [name, new FairQueue(running, limits.usage)]),
-    ) as Record<keyof typeof QUEUES, FairQueue>;
   }
 
   /** The number of requests that are waiting to start, here or for their share. */

@@ -14,7 +14,7 @@
 import { DndError, hasCode } from "@dnd/api";
 import { clearInterval, InFlightMap, performance, type Semaphore, setInterval } from "@dnd/async";
 import { type ClientId, REJECTIONS } from "./client_request.ts";
-import type { ClientUsage } from "./client_usage.ts";
+import { ClientUsage } from "./client_usage.ts";
 import { type Applicant, FairQueue } from "./fair_queue.ts";
 import { RunningLimit } from "./running_limit.ts";
 
@@ -61,30 +61,25 @@ export interface Share {
   readonly claim: Claim;
 }
 
-/** What the bulkheads of a node have in common. */
-export interface SharedByBulkheads {
-  /** Has `BLOCKED_INPUT_BYTES`. */
-  readonly allowance: Semaphore;
-  readonly usage?: ClientUsage;
-}
-
 /** The budget to which a running operation is charged. */
 interface Charge {
   budget: FairQueue;
   startedAt: number;
+  /** How many operations the budget had then. */
+  runningCount: number;
 }
 
 export class Bulkhead {
-  readonly #main: FairQueue;
-  readonly #blocked: FairQueue;
+  readonly #usage = new ClientUsage();
+  readonly #main = new FairQueue(BULKHEAD_BYTES, this.#usage);
+  readonly #blocked = new FairQueue(BULKHEAD_BYTES, this.#usage);
   readonly #limits: Map<FairQueue, RunningLimit>;
   readonly #running = new InFlightMap<Share, Charge>();
   readonly #allowance: Semaphore;
   #checkTimer: NodeJS.Timeout | undefined;
 
-  constructor({ allowance, usage }: SharedByBulkheads, initialLimit?: number) {
-    this.#main = new FairQueue(BULKHEAD_BYTES, usage);
-    this.#blocked = new FairQueue(BULKHEAD_BYTES, usage);
+  /** @param allowance has `BLOCKED_INPUT_BYTES`, and is shared by the bulkheads of a node */
+  constructor(allowance: Semaphore, initialLimit?: number) {
     // Limit the blocked operations too. An overload makes peers seem unresponsive, and would
     // otherwise lift the limit just when it is needed.
     this.#limits = new Map([
@@ -157,7 +152,9 @@ export class Bulkhead {
     if (charge.budget === this.#blocked) {
       this.#allowance.release(share.claim.inputBytes);
     }
-    this.#limits.get(charge.budget)?.recordEnd(performance.now() - charge.startedAt);
+    this.#limits
+      .get(charge.budget)
+      ?.recordEnd(performance.now() - charge.startedAt, charge.runningCount);
     charge.budget.release(share.bytes);
   }
 
@@ -176,7 +173,9 @@ export class Bulkhead {
   }
 
   #charge(share: Share, budget: FairQueue): void {
-    this.#running.set(share, { budget, startedAt: performance.now() });
+    const { runningCount } = budget;
+    this.#running.set(share, { budget, startedAt: performance.now(), runningCount });
+    this.#usage.record(share.claim.request.clientId);
   }
 
   async #waitFor(budget: FairQueue, { bytes, claim }: Share): Promise<void> {

@@ -34,7 +34,7 @@ interface Pausable {
 describe("Bulkhead", () => {
   /** Resolves to how many of a hundred blocked operations start, once another has passed them. */
   async function countBlocked(bytes: number): Promise<number> {
-    const bulkhead = new Bulkhead({ allowance: new Semaphore(BLOCKED_INPUT_BYTES) });
+    const bulkhead = new Bulkhead(new Semaphore(BLOCKED_INPUT_BYTES));
     const shareOf = (isBlocked: boolean) => ({
       bulkhead,
       bytes,

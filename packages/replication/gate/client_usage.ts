@@ -1,4 +1,4 @@
-// Tells the *light* clients of a node from those that load it.
+// Tells the *light* clients of a resource from those that load it.
 //
 // The queues alone cannot. A client that has been refused sends small requests at long intervals,
 // and so has no more waiting than one that never had much to send. What differs is how many
@@ -28,12 +28,11 @@ export class ClientUsage {
     this.#current.set(clientId, (this.#current.get(clientId) ?? 0) + 1);
   }
 
-  /** Whether a client would still be light after further operations. */
-  isLight(clientId: ClientId | undefined, furtherCount: number): boolean {
+  isLight(clientId: ClientId | undefined): boolean {
     this.#endPeriodIfDue();
     // Average over the operations, and not over the clients, of which many may be nearly idle.
     const typical = this.#squareSum / Math.max(this.#sum, 1);
-    return this.#usageOf(clientId) + furtherCount < LIGHT_SHARE * typical;
+    return this.#usageOf(clientId) + 1 < LIGHT_SHARE * typical;
   }
 
   #usageOf(clientId: ClientId | undefined): number {

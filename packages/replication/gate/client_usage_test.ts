@@ -14,28 +14,22 @@ describe("ClientUsage", () => {
   }
 
   it("finds no light client among equal ones", () => {
-    expect(usageOf({ a: 100 }).isLight("a", 1)).to.equal(false);
-    expect(usageOf({ a: 90, b: 100, c: 110 }).isLight("a", 1)).to.equal(false);
+    expect(usageOf({ a: 100 }).isLight("a")).to.equal(false);
+    expect(usageOf({ a: 90, b: 100, c: 110 }).isLight("a")).to.equal(false);
   });
 
   it("finds a light client beside a heavy one, however many others are nearly idle", () => {
     const idle = Object.fromEntries(Array.from({ length: 100 }, (_, index) => [`i${index}`, 1]));
 
-    expect(usageOf({ heavy: 100, light: 10, ...idle }).isLight("light", 1)).to.equal(true);
-  });
-
-  it("counts what a new client is about to use", () => {
-    const usage = usageOf({ heavy: 100 });
-
-    expect([1, 100].map((count) => usage.isLight("new", count))).to.deep.equal([true, false]);
+    expect(usageOf({ heavy: 100, light: 10, ...idle }).isLight("light")).to.equal(true);
   });
 
   it("remembers a heavy client for some seconds", async () => {
     const usage = usageOf({ heavy: 100 });
 
     await time.clock.tickAsync(3_000);
-    expect(usage.isLight("new", 1)).to.equal(true);
+    expect(usage.isLight("new")).to.equal(true);
     await time.clock.tickAsync(3_000);
-    expect(usage.isLight("new", 1)).to.equal(false);
+    expect(usage.isLight("new")).to.equal(false);
   });
 });

@@ -24,10 +24,8 @@ import {
   BULKHEAD_BYTES,
   type Claim,
   type Share,
-  type SharedByBulkheads,
 } from "./bulkhead.ts";
 import type { ClientId, ClientRequest } from "./client_request.ts";
-import { ClientUsage } from "./client_usage.ts";
 import { MEDIUM_VALUE_BYTES, SMALL_VALUE_BYTES } from "../rpc/size_classes.ts";
 
 /**
@@ -86,27 +84,26 @@ const MAX_COUNTED_KEYS = 32;
 const INITIAL_READS = BULKHEAD_BYTES / REQUEST_BYTES;
 
 function bulkheadsByLevel(
-  shared: SharedByBulkheads,
+  allowance: Semaphore,
   initialLimit?: number,
 ): Record<"one" | "quorum" | "all", Bulkhead> {
   return {
-    one: new Bulkhead(shared, initialLimit),
-    quorum: new Bulkhead(shared, initialLimit),
-    all: new Bulkhead(shared, initialLimit),
+    one: new Bulkhead(allowance, initialLimit),
+    quorum: new Bulkhead(allowance, initialLimit),
+    all: new Bulkhead(allowance, initialLimit),
   };
 }
 
 /** The bulkheads of one coordinator. */
 export class ConcurrencyLimits {
-  readonly usage: ClientUsage = new ClientUsage();
-  readonly #shared = { allowance: new Semaphore(BLOCKED_INPUT_BYTES), usage: this.usage };
-  readonly #reads = bulkheadsByLevel(this.#shared, INITIAL_READS);
-  readonly #largeReads = new Bulkhead(this.#shared);
-  readonly #smallWrites = bulkheadsByLevel(this.#shared);
-  readonly #largeWrites = new Bulkhead(this.#shared);
+  readonly #allowance = new Semaphore(BLOCKED_INPUT_BYTES);
+  readonly #reads = bulkheadsByLevel(this.#allowance, INITIAL_READS);
+  readonly #largeReads = new Bulkhead(this.#allowance);
+  readonly #smallWrites = bulkheadsByLevel(this.#allowance);
+  readonly #largeWrites = new Bulkhead(this.#allowance);
   readonly #rounds = {
-    small: new Bulkhead(this.#shared),
-    large: new Bulkhead(this.#shared),
+    small: new Bulkhead(this.#allowance),
+    large: new Bulkhead(this.#allowance),
   };
   readonly #all = [this.#reads, this.#smallWrites, this.#rounds]
     .flatMap((each) => Object.values(each))

@@ -15,7 +15,7 @@
 // turn: usage counts all operations alike, so light clients may well fill a queue of costly ones.
 import { offAbort, onAbort, performance } from "@dnd/async";
 import { type ClientId, REJECTIONS } from "./client_request.ts";
-import { ClientUsage } from "./client_usage.ts";
+import type { ClientUsage } from "./client_usage.ts";
 
 const TARGET_DELAY_MS = 100;
 const INTERVAL_MS = 500;
@@ -69,7 +69,7 @@ export class FairQueue {
   readonly #backlogs = new Map<ClientId | undefined, Backlog>();
   /** Those of the light clients, which have further turns. */
   readonly #lightBacklogs = new Map<ClientId | undefined, Backlog>();
-  readonly #usage: ClientUsage;
+  readonly #usage: ClientUsage | undefined;
   /** When a client's delay was last seen to stand. */
   #standingAt = -Infinity;
   #wasLightTurn = false;
@@ -78,8 +78,11 @@ export class FairQueue {
   #waitingCount = 0;
   #usedWeight = 0;
 
-  /** @param capacity the total weight of the running requests. A heavier one runs alone. */
-  constructor(capacity: number, usage: ClientUsage = new ClientUsage()) {
+  /**
+   * @param capacity the total weight of the running requests. A heavier one runs alone.
+   * @param usage without it, no client is light
+   */
+  constructor(capacity: number, usage?: ClientUsage) {
     this.#usage = usage;
     this.#capacity = capacity;
   }
@@ -130,8 +133,7 @@ export class FairQueue {
       const queuedAt = performance.now();
       const backlog = this.#backlogs.getOrInsertComputed(clientId, () => new Backlog());
       const { waiters } = backlog;
-      const isLight =
-        waiters.size < MAX_LIGHT_WAITERS && this.#usage.isLight(clientId, waiters.size + 1);
+      const isLight = waiters.size < MAX_LIGHT_WAITERS && this.#usage?.isLight(clientId) === true;
       if (isLight) {
         this.#lightBacklogs.set(clientId, backlog);
       } else {

@@ -154,7 +154,7 @@ export class Gate {
 
   #begin(permit: Permit): Permit {
     this.#context.quarantine.beginWork();
-    this.#limits.usage.record(permit.request.clientId);
+    this.admission.usage.record(permit.request.clientId);
     return permit.begin(this.startup.isOpen ? "running" : "starting");
   }
 

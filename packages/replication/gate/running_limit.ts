@@ -7,13 +7,15 @@
 // Latency alone would mislead it. Operations that wait for distant replicas or a slow disk take
 // long however few there are, and only many at once achieve a good rate. So the limit falls only
 // while the event loop is late, and it rises whenever requests wait although the loop is not.
-// The loop can also be late because of other work. So if operations were slow even at their best
-// recent moment, the target rises above that *base latency*. Their usual latency would not do: it
-// includes the delay from the other bulkheads and nodes, whose limits would drive each other up.
+//
+// The loop can also be late because of other work. So if operations are slow even at the lowest
+// limit, the target rises above that *base latency*. It includes the delay from the other bulkheads
+// and nodes, whose limits could thus drive each other up. The base is therefore the best of the
+// recent samples, and the target has a maximum.
 import { performance, setTimeout } from "@dnd/async";
 import type { FairQueue } from "./fair_queue.ts";
 
-const TARGET_LATENCY_MS = 300;
+const TARGET_LATENCY_MS = { min: 300, max: 750 };
 
 const TARGET_PER_BASE_LATENCY = 1.5;
 
@@ -23,6 +25,9 @@ const MIN_SAMPLE = { count: 16, durationMs: 1_000 };
 /** The base latency is the least sample of the current period and the previous one. */
 const BASE_PERIOD_MS = 10_000;
 
+/** Without samples, the base latency fades this slowly. The limit then falls, and measures it. */
+const BASE_MEMORY_MS = 60_000;
+
 /** Fewer operations would hardly share their messages and commits. */
 const MIN_LIMIT = 16;
 
@@ -30,6 +35,9 @@ const PROBE_INTERVAL_MS = 20;
 
 /** The loop is saturated if its timers are this late on average. */
 const MAX_LAG_MS = 4;
+
+/** An operation that takes more than this many times that lag has waited for something else. */
+const MAX_LATENCY_PER_LAG = 50;
 
 /** The weight of the latest sample in an average. */
 const SMOOTHING = 0.25;
@@ -57,21 +65,33 @@ export class RunningLimit {
     this.#probe();
   }
 
-  /** Call this before the operation releases its share. */
-  recordEnd(latencyMs: number): void {
-    this.#measureBase(latencyMs);
-    const baseMs = Math.min(this.#base.previousMs, this.#base.currentMs);
-    const targetMs = Math.max(TARGET_LATENCY_MS, TARGET_PER_BASE_LATENCY * baseMs);
-    const step = Math.max(1 - latencyMs / targetMs, -1);
+  /**
+   * Call this before the operation releases its share.
+   *
+   * @param runningCount how many were running when it started
+   */
+  recordEnd(latencyMs: number, runningCount: number): void {
+    if (runningCount <= MIN_LIMIT && this.#queue.runningCount <= 2 * MIN_LIMIT) {
+      this.#measureBase(latencyMs);
+    }
+
+    const step = Math.max(1 - latencyMs / this.#targetMs, -1);
     if (step >= 0) {
       return this.#raiseTo(this.#limit + step);
     }
 
     this.#probe();
-    if (this.#lagMs > MAX_LAG_MS) {
+    if (this.#lagMs > Math.max(MAX_LAG_MS, latencyMs / MAX_LATENCY_PER_LAG)) {
       // Go by the operations that are running, which may be far fewer than the limit allows.
       this.#set(Math.max(Math.min(this.#limit, this.#queue.runningCount) + step, MIN_LIMIT));
     }
+  }
+
+  get #targetMs(): number {
+    const ageMs = performance.now() - this.#sample.startedAt;
+    const leastMs = Math.min(this.#base.previousMs, this.#base.currentMs);
+    const wantedMs = TARGET_PER_BASE_LATENCY * leastMs * Math.exp(-ageMs / BASE_MEMORY_MS);
+    return Math.min(Math.max(wantedMs, TARGET_LATENCY_MS.min), TARGET_LATENCY_MS.max);
   }
 
   #measureBase(latencyMs: number): void {

@@ -11,7 +11,8 @@ describe("RunningLimit", () => {
   const time = useVirtualTime();
 
   /**
-   * Keeps a queue full for 20 s, and returns how many operations run at the end.
+   * Keeps a queue full for two minutes, and returns how many operations run on average in
+   * the last.
    *
    * @param latencyOf how long an operation takes, given how many are running and have started
    */
@@ -21,14 +22,21 @@ describe("RunningLimit", () => {
   ): Promise<number> {
     const queue = new FairQueue(1_000);
     const limit = new RunningLimit(queue);
-    let running: { startedAt: number; index: number }[] = [];
+    let running: { startedAt: number; index: number; count: number }[] = [];
     let startedCount = 0;
+    let lateSum = 0;
 
-    for (let elapsedMs = 0; elapsedMs < 20_000; elapsedMs += STEP_MS) {
+    for (let elapsedMs = 0; elapsedMs < 120_000; elapsedMs += STEP_MS) {
       while (queue.waitingCount < 1_000) {
         void queue
           .acquire(new ClientRequest())
-          .then(() => running.push({ startedAt: performance.now(), index: startedCount++ }));
+          .then(() =>
+            running.push({
+              startedAt: performance.now(),
+              index: startedCount++,
+              count: queue.runningCount,
+            }),
+          );
       }
       limit.recordWait();
       if (isSaturated) {
@@ -37,16 +45,17 @@ describe("RunningLimit", () => {
       }
       await time.clock.tickAsync(isSaturated ? 0 : STEP_MS);
 
+      lateSum += elapsedMs >= 60_000 ? queue.runningCount : 0;
       const { ended = [], open = [] } = Object.groupBy(running, ({ startedAt, index }) =>
         performance.now() - startedAt >= latencyOf(running.length, index) ? "ended" : "open",
       );
       running = open;
-      for (const { startedAt } of ended) {
-        limit.recordEnd(performance.now() - startedAt);
+      for (const { startedAt, count } of ended) {
+        limit.recordEnd(performance.now() - startedAt, count);
         queue.release();
       }
     }
-    return queue.runningCount;
+    return lateSum / (60_000 / STEP_MS);
   }
 
   it("runs as many operations as a saturated CPU ends in about 300 ms", async () => {
@@ -58,16 +67,15 @@ describe("RunningLimit", () => {
     expect(await settle((count) => count * 100, { isSaturated: true })).to.be.within(16, 32);
   });
 
-  it("does not rise because other work makes operations slow most of the time", async () => {
-    const latencyOf = (count: number) => (performance.now() % 10_000 < 2_500 ? 100 : 1_000 + count);
-
-    expect(await settle(latencyOf, { isSaturated: true })).to.be.within(16, 64);
+  it("does not rise however slow other work makes the operations", async () => {
+    expect(await settle((count) => 1_000 + count, { isSaturated: true })).to.be.within(16, 32);
   });
 
   it("is not misled by operations that end at once", async () => {
     const latencyOf = (_count: number, index: number) => (index % 10 === 0 ? 0 : 350);
 
-    expect(await settle(latencyOf, { isSaturated: true })).to.be.above(500);
+    // The limit falls now and then, to measure the base latency again.
+    expect(await settle(latencyOf, { isSaturated: true })).to.be.above(250);
   });
 
   it("hardly limits slow operations if the loop is late for another reason", async () => {

@@ -54,6 +54,9 @@ const SMALL_BATCH_LEASE_BYTES = 2 * 1024 * 1024;
 
 const CLIENT_HEADER_NAME = CLIENT_HEADER.toLowerCase();
 
+/** The node remembers the ids of recent clients, outside its byte budget. */
+const MAX_CLIENT_ID_LENGTH = 128;
+
 const [REFUSED_READ, REFUSED_WRITE] = [false, true].map((isWrite) =>
   Buffer.from(JSON.stringify(toProblem(REJECTIONS.overloaded, { isWrite }))),
 );
@@ -198,7 +201,8 @@ export class ResourceLimits {
 
 /** Tells clients apart as a load balancer does: by their header, or else by their address. */
 function clientIdOf({ req }: RequestContext): string | undefined {
-  return req.headers[CLIENT_HEADER_NAME]?.toString() ?? req.socket.remoteAddress;
+  const id = req.headers[CLIENT_HEADER_NAME]?.toString();
+  return id !== undefined && id.length <= MAX_CLIENT_ID_LENGTH ? id : req.socket.remoteAddress;
 }
 
 /** Returns undefined for a request that does not wait for admission. */
