@@ -11,7 +11,7 @@
 // The loop can also be late because of other work. So if operations are slow even at the lowest
 // limit, the target rises above that *base latency*. It includes the delay from the other bulkheads
 // and nodes, whose limits could thus drive each other up. The base is therefore the best of the
-// recent samples, and the target has a maximum.
+// recent samples, and the target has a maximum if the late loop can explain the base.
 import { performance, setTimeout } from "@dnd/async";
 import type { FairQueue } from "./fair_queue.ts";
 
@@ -81,7 +81,7 @@ export class RunningLimit {
     }
 
     this.#probe();
-    if (this.#lagMs > Math.max(MAX_LAG_MS, latencyMs / MAX_LATENCY_PER_LAG)) {
+    if (this.#lagMs > MAX_LAG_MS) {
       // Go by the operations that are running, which may be far fewer than the limit allows.
       this.#set(Math.max(Math.min(this.#limit, this.#queue.runningCount) + step, MIN_LIMIT));
     }
@@ -91,7 +91,9 @@ export class RunningLimit {
     const ageMs = performance.now() - this.#sample.startedAt;
     const leastMs = Math.min(this.#base.previousMs, this.#base.currentMs);
     const wantedMs = TARGET_PER_BASE_LATENCY * leastMs * Math.exp(-ageMs / BASE_MEMORY_MS);
-    return Math.min(Math.max(wantedMs, TARGET_LATENCY_MS.min), TARGET_LATENCY_MS.max);
+    const isDueToLoop = leastMs <= MAX_LATENCY_PER_LAG * this.#lagMs;
+    const maxMs = isDueToLoop ? TARGET_LATENCY_MS.max : Infinity;
+    return Math.min(Math.max(wantedMs, TARGET_LATENCY_MS.min), maxMs);
   }
 
   #measureBase(latencyMs: number): void {

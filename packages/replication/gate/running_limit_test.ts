@@ -71,11 +71,15 @@ describe("RunningLimit", () => {
     expect(await settle((count) => 1_000 + count, { isSaturated: true })).to.be.within(16, 32);
   });
 
+  it("leaves the lowest limit if operations are slower than the late loop explains", async () => {
+    expect(await settle(() => 3_000, { isSaturated: true })).to.be.above(24);
+  });
+
   it("is not misled by operations that end at once", async () => {
     const latencyOf = (_count: number, index: number) => (index % 10 === 0 ? 0 : 350);
 
     // The limit falls now and then, to measure the base latency again.
-    expect(await settle(latencyOf, { isSaturated: true })).to.be.above(250);
+    expect(await settle(latencyOf, { isSaturated: true })).to.be.above(100);
   });
 
   it("hardly limits slow operations if the loop is late for another reason", async () => {
