@@ -141,7 +141,7 @@ function servePort(request: ListenRequest): void {
   const transfer = (socket: Socket): boolean => {
     const { _handle: handle } = socket as Socket & { _handle: { close(): void } };
     const event: PortEvent = { type: "connection", socket };
-    const result: unknown = channel.postMessage(event, [socket as unknown as MessagePort]);
+    const result: unknown = channel.postMessage(event, [socket]);
     if (result === undefined) {
       handle.close();
       postError(Object.assign(new Error("accept EMFILE: too many open files"), { code: "EMFILE" }));
