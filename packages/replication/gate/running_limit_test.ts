@@ -28,15 +28,13 @@ describe("RunningLimit", () => {
 
     for (let elapsedMs = 0; elapsedMs < 120_000; elapsedMs += STEP_MS) {
       while (queue.waitingCount < 1_000) {
-        void queue
-          .acquire(new ClientRequest())
-          .then(() =>
-            running.push({
-              startedAt: performance.now(),
-              index: startedCount++,
-              count: queue.runningCount,
-            }),
-          );
+        void queue.acquire(new ClientRequest()).then(() =>
+          running.push({
+            startedAt: performance.now(),
+            index: startedCount++,
+            count: queue.runningCount,
+          }),
+        );
       }
       limit.recordWait();
       if (isSaturated) {
