@@ -12,11 +12,19 @@ describe("the value codec", () => {
   it("decodes every JSON value, string and byte array that it encodes", async () => {
     const json = fc.json().map((text): unknown => JSON.parse(text));
     const values = fc.oneof(json, fc.string({ unit: "binary" }), fc.uint8Array());
+    // An integer beyond the safe ones is decoded as its digits.
+    const keepDigits = (_key: string, value: unknown) =>
+      Number.isInteger(value) && !Number.isSafeInteger(value) && !String(value).includes("e")
+        ? JSON.rawJSON(String(value))
+        : value;
+    const expectedOf = (value: unknown): unknown =>
+      value instanceof Uint8Array ? value : JSON.parse(JSON.stringify(value), keepDigits);
     await fc.assert(
       fc.property(values, (value) => {
         const { value: bytes, contentType } = encodeValue(value);
-        assert.deepEqual(decodeValue(bytes, contentType), value);
+        assert.deepEqual(decodeValue(bytes, contentType), expectedOf(value));
       }),
+      { examples: [[{ id: -(2 ** 53) }]] },
     );
   });
 
